@@ -4,11 +4,14 @@
  *
  * - `WindowInv` of GlobalAdmission bounds the table, in every window of time.
  * - `CapWindowInv` of PartitionAdmission bounds its partitions.
- * - `Spend` takes a request's whole cost from granted tokens: after refunds, an endpoint has paid for
- *   all that it served, and has paid no more than it was granted.
+ * - `Spend` takes a request's whole cost from granted tokens: after refunds, an endpoint has paid exactly for
+ *   what it served, and has paid no more than it was granted.
+ * - A table's bucket pays for each grant and refills at the provisioned rate, also when its token
+ *   server restarts or another one takes over.
  */
 import type { Kind } from '../../src/protocol/partitionAdmission.ts';
-import { readTokens } from '../../src/services/admission/tokensText.ts';
+import type { TokensAnswer } from '../../src/services/admission/tableBuckets.ts';
+import { askedIn, readTokens } from '../../src/services/admission/tokensText.ts';
 import type { Tolls } from '../../src/services/admission/tolls.ts';
 import { calmTimes } from './calmRegion.ts';
 import { Endpoints } from './endpoints.ts';
@@ -21,6 +24,10 @@ import { SimulatedRegion } from './simulatedRegion.ts';
 const burstSeconds = 300;
 const partitionUnits = { read: 3_000, write: 1_000 };
 const tokenLifetimeSeconds = 4;
+/** `RestartBudget`: this many restarts may begin with a full bucket. */
+const restartBudget = 1;
+/** Clocks are read in whole milliseconds. */
+const roundingUs = 3_000;
 
 interface Load {
   /** Provisioned units per second, for reads and for writes. */
@@ -29,12 +36,33 @@ interface Load {
   readonly sizes: readonly number[];
   readonly restUs: number;
   readonly forUs: number;
+  /** How often a node that grants tokens is restarted meanwhile. */
+  readonly restarts: number;
+  /** At least this many units must be served: half of what the bounds allow, if more is asked for. */
+  readonly servedMin: Partial<Record<Kind, number>>;
 }
 
-/** The first exhausts the table's bucket. The second exceeds its partition, but not the table. */
+const exhaustsTable = {
+  units: 1,
+  sizes: [1, 3, 9],
+  restUs: 15_000,
+  forUs: 3_000_000,
+  restarts: 0,
+  servedMin: { read: 150, write: 150 },
+};
+const exceedsPartition = {
+  ...exhaustsTable,
+  units: 600,
+  sizes: [1, 60, 200],
+  restUs: 80_000,
+  servedMin: { write: 2_000 },
+};
 const loads: readonly Load[] = [
-  { units: 1, sizes: [1, 3, 9], restUs: 15_000, forUs: 3_000_000 },
-  { units: 600, sizes: [1, 60, 200], restUs: 80_000, forUs: 3_000_000 },
+  exhaustsTable,
+  exceedsPartition,
+  // An endpoint avoids a failed server for five seconds, and must not run out of servers.
+  { ...exhaustsTable, forUs: 4_000_000, restarts: 2, servedMin: {} },
+  exceedsPartition,
 ];
 
 const TableName = 'limited';
@@ -62,16 +90,19 @@ export interface CapacityResult {
   readonly failure: string | undefined;
   readonly served: number;
   readonly throttled: number;
+  /** How often an endpoint was answered by another token server than before. */
+  readonly serverChanges: number;
 }
+
+const ofTable = (byTable: unknown): readonly unknown[] =>
+  (byTable as Record<string, unknown[]> | undefined)?.[TableName] ?? [];
 
 /** An item's key determines its size, so an overwrite costs the same as the first write. */
 function drawRequest(random: SeededRandom, { sizes }: Load): Request {
   const kb = random.pick(sizes);
   const keyOf = (index: number): object => ({ k: { S: `${kb}-${index}` } });
-  const itemOf = (index: number): object => ({
-    ...keyOf(index),
-    v: { S: 'x'.repeat(kb * 1_024 - 50) },
-  });
+  const value = { S: 'x'.repeat(kb * 1_024 - 50) };
+  const itemOf = (index: number): object => ({ ...keyOf(index), v: value });
   const Key = keyOf(random.below(itemsPerSize));
   const indexes = Array.from({ length: random.between(2, itemsPerSize) }, (_, index) => index);
   const readUnits = (item: unknown): number => (item === undefined ? 1 : Math.ceil(kb / 4));
@@ -85,6 +116,38 @@ function drawRequest(random: SeededRandom, { sizes }: Load): Request {
       const puts = indexes.map((index) => ({ Put: { TableName, Item: itemOf(index) } }));
       return write('TransactWriteItems', { TransactItems: puts }, 2 * kb * indexes.length);
     },
+    () => {
+      const values = { ExpressionAttributeValues: { ':v': value } };
+      return write('UpdateItem', { TableName, Key, UpdateExpression: 'SET v = :v', ...values }, kb);
+    },
+    () => ({
+      ...write('DeleteItem', { TableName, Key, ReturnValues: 'ALL_OLD' }, kb),
+      cost: ({ Attributes }) => (Attributes === undefined ? 1 : kb),
+    }),
+    () => {
+      const puts = indexes.map((index) => ({ PutRequest: { Item: itemOf(index) } }));
+      return {
+        ...write('BatchWriteItem', { RequestItems: { [TableName]: puts } }, kb),
+        cost: ({ UnprocessedItems }) => kb * (puts.length - ofTable(UnprocessedItems).length),
+      };
+    },
+    () => ({
+      ...{ operation: 'BatchGetItem', kind: 'read' },
+      body: { RequestItems: { [TableName]: { Keys: indexes.map(keyOf), ConsistentRead: true } } },
+      cost: ({ Responses, UnprocessedKeys }) => {
+        const left =
+          (UnprocessedKeys as Record<string, { Keys: unknown[] }>)[TableName]?.Keys ?? [];
+        const found = ofTable(Responses).length;
+        return found * Math.ceil(kb / 4) + (indexes.length - left.length - found);
+      },
+    }),
+    () => ({
+      ...{ operation: 'Scan', body: { TableName, Limit: 2, ConsistentRead: true }, kind: 'read' },
+      cost: ({ Items }) => {
+        const found = (Items as { k: { S: string } }[]).map(({ k }) => parseInt(k.S));
+        return Math.max(1, Math.ceil(found.reduce((sum, each) => sum + each, 0) / 4));
+      },
+    }),
     () => ({
       ...{ operation: 'GetItem', body: { TableName, Key, ConsistentRead: true }, kind: 'read' },
       cost: ({ Item }) => readUnits(Item),
@@ -133,22 +196,53 @@ function watchPayments(tolls: Tolls): () => number {
   return () => paid;
 }
 
-/** Returns how many units the token servers have granted so far, by the host of the endpoint. */
-function watchGrants(region: SimulatedRegion): Map<string, number> {
-  const granted = new Map<string, number>();
-  const clientOn = region.clientOn.bind(region);
-  region.clientOn = (host, ...rest) => {
-    const made = clientOn(host, ...rest);
-    const askNode = made.client.askNode.bind(made.client);
-    made.client.askNode = async (...question) => {
-      const answer = await askNode(...question);
-      const units = (readTokens(answer ?? null)?.tokens ?? 0) / 1_000;
-      granted.set(host, (granted.get(host) ?? 0) + units);
-      return answer;
+/** What the endpoints hear from the token servers. */
+class Grants {
+  /** Units granted so far, by the host of the endpoint. */
+  readonly units = new Map<string, number>();
+  /** The node that answered last. */
+  server: string | undefined;
+  serverChanges = 0;
+  failure: string | undefined;
+  /** By host and bucket: the last answer, and when it was asked for. */
+  readonly #last = new Map<string, { answer: TokensAnswer; askedUs: number }>();
+  readonly #region: SimulatedRegion;
+  readonly #rate: number;
+
+  constructor(region: SimulatedRegion, { units }: Load) {
+    this.#region = region;
+    this.#rate = units;
+    const clientOn = region.clientOn.bind(region);
+    region.clientOn = (host, ...rest) => {
+      const made = clientOn(host, ...rest);
+      const askNode = made.client.askNode.bind(made.client);
+      made.client.askNode = async (node, key, timeoutMs) => {
+        const askedUs = region.events.nowUs;
+        const text = await askNode(node, key, timeoutMs);
+        const [asked, answer] = [askedIn(key), readTokens(text ?? null)];
+        if (asked === undefined || answer === undefined) return text;
+        this.server = node;
+        this.units.set(host, (this.units.get(host) ?? 0) + answer.tokens / 1_000);
+        this.#check(`${asked.bucket} as ${host} sees it`, answer, askedUs);
+        return text;
+      };
+      return made;
     };
-    return made;
-  };
-  return granted;
+  }
+
+  #check(bucket: string, answer: TokensAnswer, askedUs: number): void {
+    const last = this.#last.get(bucket);
+    this.#last.set(bucket, { answer, askedUs });
+    let allowed = this.#rate * burstSeconds;
+    if (last !== undefined) {
+      if (last.answer.run !== answer.run) this.serverChanges += 1;
+      const seconds = (this.#region.events.nowUs - last.askedUs + roundingUs) / 1e6;
+      allowed = Math.min(allowed, last.answer.left! / 1_000 + this.#rate * seconds);
+    }
+    const held = (answer.left! + answer.tokens) / 1_000;
+    if (!(held <= allowed))
+      this.failure ??= `the bucket ${bucket} held ${held} units, but can have refilled only to ${allowed}`;
+  }
 }
 
 /**
@@ -168,18 +262,21 @@ function greatestExcess(served: readonly Served[], rate: number): number {
   return greatest;
 }
 
-function exceededBound(
+function violatedBound(
   all: readonly Served[],
-  { units }: Load,
+  { units, restarts, servedMin }: Load,
   partitions: number,
 ): string | undefined {
   for (const kind of ['read', 'write'] as const) {
     const served = all.filter((each) => each.kind === kind);
+    const total = served.reduce((sum, each) => sum + each.units, 0);
+    if (total < (servedMin[kind] ?? 0)) return `only ${total} ${kind} units were served`;
     // The specs know a request's cost in advance. An endpoint pays the rest of it afterwards.
     const debt = endpointCount * Math.max(0, ...served.map((each) => each.units));
     const ceiling = partitions * partitionUnits[kind];
+    const seconds = (1 + Math.min(restarts, restartBudget)) * burstSeconds + tokenLifetimeSeconds;
     const bounds = [
-      { name: 'WindowInv', rate: units, burst: units * (burstSeconds + tokenLifetimeSeconds) },
+      { name: 'WindowInv', rate: units, burst: units * seconds },
       { name: 'CapWindowInv', rate: ceiling, burst: ceiling },
     ];
     for (const { name, rate, burst } of bounds) {
@@ -197,7 +294,8 @@ export async function overloadTable(seed: number, isEnforced = true): Promise<Ca
   const load = loads[seed % loads.length]!;
   const region = new SimulatedRegion(seed, calmTimes);
   const { events } = region;
-  const granted = watchGrants(region);
+  const grants = new Grants(region, load);
+  const granted = grants.units;
   const hosts = clientHosts.slice(0, endpointCount);
   const endpoints = new Endpoints({ region, random, hosts, places: true });
   const served: Served[] = [];
@@ -217,7 +315,9 @@ export async function overloadTable(seed: number, isEnforced = true): Promise<Ca
       else if (throttlings.includes(error)) throttled += 1;
       else if (error !== 'TransactionConflict') endpoints.expect(operation, error, json);
       const payment = paid() - paidBefore;
-      if (isEnforced && payment < units)
+      // What reached a partition and met a transaction there is paid for too.
+      const isExact = error === undefined && ofTable(json['UnprocessedItems']).length === 0;
+      if (isEnforced && (payment < units || (isExact && payment > units)))
         endpoints.fail(
           `${operation} (${error ?? 'served'}) costs ${units} units, but the table paid ${payment}`,
         );
@@ -227,6 +327,16 @@ export async function overloadTable(seed: number, isEnforced = true): Promise<Ca
       if (isEnforced && paid() > allowed)
         endpoints.fail(`${host} has spent ${paid()} units, but was granted ${granted.get(host)}`);
       await endpoints.wait(random.around(load.restUs));
+    }
+  };
+
+  const restartServers = async (): Promise<void> => {
+    for (let left = load.restarts; left > 0; left -= 1) {
+      await endpoints.wait(load.forUs / (load.restarts + 1));
+      const { server } = grants;
+      if (server === undefined) continue;
+      region.kill(server);
+      region.startIn(random.pick([1, 300_000]), server);
     }
   };
 
@@ -241,13 +351,18 @@ export async function overloadTable(seed: number, isEnforced = true): Promise<Ca
       const { tables, items } = endpoints.all[0]!.context;
       partitions = items.groupsOf((await tables.findMade(TableName))!.id).length;
       const endUs = events.nowUs + load.forUs;
+      endpoints.run(restartServers);
       await Promise.all(endpoints.all.map((endpoint) => keepAsking(endpoint, endUs)));
     });
     await events.until(limitUs, () => endpoints.running === 0 || endpoints.wrong !== undefined);
     const unfinished = endpoints.running > 0 ? 'a request is not answered' : undefined;
     const failure =
-      region.wrong ?? endpoints.wrong ?? unfinished ?? exceededBound(served, load, partitions);
-    return { failure, served: served.length, throttled };
+      region.wrong ??
+      endpoints.wrong ??
+      grants.failure ??
+      unfinished ??
+      violatedBound(served, load, partitions);
+    return { failure, served: served.length, throttled, serverChanges: grants.serverChanges };
   } finally {
     region.end();
   }

@@ -3,8 +3,15 @@ import { defineHarness, type HarnessRun } from 'bisim';
 import { overloadTable } from '../capacity.ts';
 
 async function run(seed: number, isEnforced = true): Promise<HarnessRun> {
-  const { failure, served, throttled } = await overloadTable(seed, isEnforced);
-  return { failure, counts: { 'requests served': served, 'requests throttled': throttled } };
+  const { failure, served, throttled, serverChanges } = await overloadTable(seed, isEnforced);
+  return {
+    failure,
+    counts: {
+      'requests served': served,
+      'requests throttled': throttled,
+      'token server changes': serverChanges,
+    },
+  };
 }
 
 export const harness = defineHarness({
@@ -13,7 +20,7 @@ export const harness = defineHarness({
     'a table that is not throttled': () => run(0, false),
     'a partition that is not throttled': () => run(1, false),
   },
-  required: ['requests served', 'requests throttled'],
+  required: ['requests served', 'requests throttled', 'token server changes'],
   fast: { tours: 0, seeds: 4 },
   long: { tours: 0, seeds: 200 },
 });
