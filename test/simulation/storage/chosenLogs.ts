@@ -17,8 +17,6 @@ const keyText = (key: string): string => Buffer.from(key).toString('latin1');
 export class ChosenLog {
   /** The slot of the parent after which this log begins, or 0. */
   readonly base: number;
-  /** The slots at which items were copied. A replica's log begins there without a truncation. */
-  readonly copiedSlots = new Set<number>();
   readonly #commands: Command[] = [];
   readonly #versions = new Map<string, Version[]>();
   /** The slot of the split that gave each key to a child. */

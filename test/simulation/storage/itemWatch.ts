@@ -143,7 +143,6 @@ export class ItemWatch {
       for (const each of [group, how.child]) scan(each);
     };
     store.install = async (group, slot, items) => {
-      this.#chosen.of(group).copiedSlots.add(slot);
       await install.call(store, group, slot, items);
       scan(group);
     };

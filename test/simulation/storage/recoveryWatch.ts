@@ -11,7 +11,11 @@ import { ImageReader } from '../../../src/services/replica/imageReader.ts';
 import type { GroupImage } from '../../../src/services/replica/imageReader.ts';
 import { applies } from '../../../src/services/replica/items.ts';
 import type { Replica } from '../../../src/services/replica/replica.ts';
-import { rangeOfName, segmentsPrefix } from '../../../src/storage/archive/archiveManifest.ts';
+import {
+  groupName,
+  rangeOfName,
+  segmentsPrefix,
+} from '../../../src/storage/archive/archiveManifest.ts';
 import type { Log, LogEntry } from '../../../src/storage/log/log.ts';
 import { LogFile } from '../../../src/storage/log/logFile.ts';
 import type { Machine } from '../machine.ts';
@@ -139,6 +143,13 @@ function lostToken({ log, tokens }: GroupImage, { calls }: Replica): string | un
   return lost && `no token of slot ${lost.slot}`;
 }
 
+/** The last slot of a group that an archive object covers. A child's archive begins with a snapshot. */
+function lastSlotIn(name: string, group: number): number {
+  if (name.startsWith(segmentsPrefix(group))) return rangeOfName(name)?.last ?? 0;
+  const snapshots = `${groupName(group)}.snapshot-`;
+  return name.startsWith(snapshots) ? Number(name.slice(snapshots.length)) : 0;
+}
+
 export class RecoveryWatch {
   readonly #spies: Spies;
   readonly #chosen: ChosenLogs;
@@ -214,12 +225,9 @@ export class RecoveryWatch {
 
   /** A slot may leave the log only after it has reached the archive. */
   #unarchived(group: number, { log: { base } }: GroupImage): string | undefined {
-    const chosen = this.#chosen.of(group);
-    let last = this.#archived.get(group) ?? chosen.base;
-    if (base <= last || chosen.copiedSlots.has(base)) return undefined;
-    for (const name of this.#objects.keys())
-      if (name.startsWith(segmentsPrefix(group)))
-        last = Math.max(last, rangeOfName(name)?.last ?? 0);
+    let last = this.#archived.get(group) ?? this.#chosen.of(group).base;
+    if (base <= last) return undefined;
+    for (const name of this.#objects.keys()) last = Math.max(last, lastSlotIn(name, group));
     this.#archived.set(group, last);
     return base <= last ? undefined : `no slot up to ${base}, though the archive ends at ${last}`;
   }
