@@ -2,7 +2,6 @@
  * Checks that every item store holds the chosen log, applied up to the slot that the store claims: in
  * each read, in each synced batch, and in full after it opens, forks or installs a copy.
  */
-import { Items } from '../../../src/services/replica/items.ts';
 import { sparesAfter } from '../../../src/storage/items/extent.ts';
 import { bytesOf, ItemsDamaged, latin1Of } from '../../../src/storage/items/itemCodec.ts';
 import { ItemStore } from '../../../src/storage/items/itemStore.ts';
@@ -45,12 +44,6 @@ export class ItemWatch {
     this.#spies = spies;
     this.#chosen = chosen;
     this.#random = random;
-    spies.wrap(Items.prototype, 'copy', (copy) => {
-      return function (this: Items, first, commands) {
-        spies.failure ??= chosen.apply(this.group, first, commands);
-        copy.call(this, first, commands);
-      };
-    });
     const watchEngine = this.#watchEngine.bind(this);
     spies.wrap(Tables.prototype, 'open', (open) => {
       return async function (this: Tables, life, ...rest) {

@@ -3,6 +3,8 @@
  * A client would notice most of these faults only after a crash or a failover at the right moment.
  */
 import { commandOf } from '../../../src/services/node/archiving/archivedCommand.ts';
+import { Items } from '../../../src/services/replica/items.ts';
+import { Replica } from '../../../src/services/replica/replica.ts';
 import { Archive } from '../../../src/storage/archive/archive.ts';
 import { SeededRandom } from '../seededRandom.ts';
 import type { SimulatedRegion } from '../simulatedRegion.ts';
@@ -10,6 +12,25 @@ import { ChosenLogs } from './chosenLogs.ts';
 import { ItemWatch } from './itemWatch.ts';
 import { RecoveryWatch } from './recoveryWatch.ts';
 import { Spies } from './spies.ts';
+
+function watchChosen(spies: Spies, chosen: ChosenLogs): void {
+  spies.wrap(Items.prototype, 'copy', (copy) => {
+    return function (this: Items, first, commands) {
+      spies.failure ??= chosen.apply(this.group, first, commands);
+      copy.call(this, first, commands);
+    };
+  });
+  // A leader that commits its own removal applies nothing of that commit.
+  spies.wrap(Replica.prototype, 'settle', (settle) => {
+    return function (this: Replica) {
+      settle.call(this);
+      const { log, commit } = this.lasting;
+      const first = Math.max(chosen.of(this.group).length, log.base) + 1;
+      if (first <= commit)
+        spies.failure ??= chosen.apply(this.group, first, log.slice(first, commit));
+    };
+  });
+}
 
 function watchArchived(spies: Spies, chosen: ChosenLogs): void {
   spies.wrap(Archive.prototype, 'add', (add) => {
@@ -33,6 +54,7 @@ export class StorageWatch {
     const [spies, chosen] = [this.#spies, new ChosenLogs()];
     this.#items = new ItemWatch(spies, chosen, new SeededRandom(seed, 31));
     this.#recovery = new RecoveryWatch(spies, chosen, this.#items, region);
+    watchChosen(spies, chosen);
     watchArchived(spies, chosen);
   }
 
