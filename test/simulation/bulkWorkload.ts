@@ -98,8 +98,8 @@ export class BulkWorkload {
       outcomes[s] = error === undefined && !unprocessed.includes(s) ? 'written' : 'refused';
   }
 
-  /** Returns false if a page could not be read. */
-  async #read(key: string, outcomes: Outcomes): Promise<boolean> {
+  /** Gives up at a page that cannot be read, unless `mustFinish`. */
+  async #read(key: string, outcomes: Outcomes, mustFinish = false): Promise<void> {
     const operation = this.#random.pick(['Query', 'Scan']);
     const request = {
       ...{ TableName, ConsistentRead: true, ProjectionExpression: 'k, s' },
@@ -108,15 +108,21 @@ export class BulkWorkload {
     };
     const found: number[] = [];
     let start: unknown;
-    do {
+    for (let isMore = true; isMore;) {
       const page = { ...request, ...(start !== undefined && { ExclusiveStartKey: start }) };
       const { error, json } = await this.endpoints.ask(operation, page);
       if (error !== undefined && !withoutEffect.includes(error))
         this.endpoints.expect(operation, error, json);
-      if (error !== undefined) return false;
+      if (error !== undefined) {
+        if (!mustFinish) return;
+        // Starting again from the first page would use up the partition's capacity each time.
+        await this.endpoints.wait(restUs);
+        continue;
+      }
       found.push(...(json['Items'] as Item[]).map(({ s }) => Number(s.N)));
       start = json['LastEvaluatedKey'];
-    } while (start !== undefined);
+      isMore = start !== undefined;
+    }
     const expected = [...outcomes.keys()].filter(
       (s) => outcomes[s] === 'written' || (outcomes[s] === 'unknown' && found.includes(s)),
     );
@@ -124,13 +130,11 @@ export class BulkWorkload {
       this.endpoints.fail(
         `${operation} of ${key} returns the sort keys ${found.join()} instead of ${expected.join()}`,
       );
-    return true;
   }
 
   /** Reads everything once more, after the faults. */
   async uneven(): Promise<string | undefined> {
-    for (const [key, outcomes] of this.#outcomes)
-      while (!(await this.#read(key, outcomes))) await this.endpoints.wait(restUs);
+    for (const [key, outcomes] of this.#outcomes) await this.#read(key, outcomes, true);
     return undefined;
   }
 
