@@ -34,6 +34,9 @@ function interrupt() {
   if (!isMainThread || !process.features.inspector) return process.kill(process.pid, 'SIGKILL');
   const session = new (require('node:inspector').Session)();
   session.connectToMainThread();
+  // With async hooks, which a deterministic binding enables, Node aborts on a context left open.
+  const expression = 'process.binding("async_wrap").clearAsyncIdStack()';
+  session.post('Runtime.evaluate', { expression, silent: true });
   session.post('Runtime.terminateExecution', () => session.disconnect());
 }
 parentPort.on('message', ({ timeoutMs, activities, activity, armed }) => {

@@ -54,6 +54,12 @@ describe('code that blocks the calling thread', () => {
     ['replayGraph(graph, pure, options)', 'spin', 'unknown'],
     ['runBehaviour(bisim.traceOf(graph, paths[0]), pure, options)', 'spin', 'TimeLimitError'],
     ['replayRunning(graph, running, options)', 'spin', 'unknown'],
+    ['replayRunning(graph, { ...running, deterministic: true }, options)', 'spin', 'unknown'],
+    [
+      'walkRunning(graph, running, options)',
+      '() => new Promise(() => setTimeout(spin))',
+      'unknown',
+    ],
     ['walkRunning(graph, running, options)', afterAwait, 'unknown'],
   ])('is named by %s, and the next call works', async (call, off, result) => {
     const args = ['--input-type=module', '--eval', script(call, off)];
