@@ -84,7 +84,7 @@ function statefulRows(code: 'running' | 'adapter', entries: readonly EntryPoint[
     ...more,
   });
   return [
-    row('conforms', { verdict: 'ok', appliesTo: [...entries, 'explore'] }),
+    row('conforms', { verdict: 'ok' }),
     row('reaches a wrong state', {
       raise: `level === 2 ? 1 : ${raise}`,
       // A graph shows that the code's step is forbidden, and a trace that the model's is missing.
@@ -99,7 +99,6 @@ function statefulRows(code: 'running' | 'adapter', entries: readonly EntryPoint[
     row('never answers', {
       raise: `level === 2 ? hang() : ${raise}`,
       says: ['Raise', `${code === 'running' ? 'timed out after' : 'did not reply within'} 1000 ms`],
-      appliesTo: [...entries, 'explore'],
     }),
   ];
 }
@@ -135,8 +134,8 @@ const rows: readonly Row[] = [
     says: ['last started: Raise'],
     appliesTo: replayers,
   },
-  ...statefulRows('running', replayers),
-  ...statefulRows('adapter', ['replay', 'verify', 'vitest']),
+  ...statefulRows('running', [...replayers, 'explore']),
+  ...statefulRows('adapter', ['replay', 'verify', 'vitest', 'explore']),
   {
     title: 'running code that never returns',
     code: 'running',
