@@ -26,10 +26,11 @@ import { hashParts } from '../sources/contentHash.ts';
 import { savedText, unpackedFile } from '../sources/savedText.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { prepareModel } from '../spec/graphOf.ts';
+import { modelValuesOf } from '../spec/instances.ts';
 import { withPicked } from '../spec/parameterNames.ts';
 import { wrap } from '../spec/wrap.ts';
 import { ValueTable } from '../value/table.ts';
-import { isModelValue, type TlaValue } from '../value/value.ts';
+import type { TlaValue } from '../value/value.ts';
 import { keptFacts, type KeptFacts } from './savedFailure.ts';
 import { keyOf, packTraces, type PackedProbe, type PackedTraces } from './shards/packedTraces.ts';
 
@@ -224,16 +225,8 @@ export function modelValuesIn({
   labels,
 }: Pick<Spec, 'values' | 'labels'> & { readonly facts: Pick<ModelFacts, 'constants'> }): string[] {
   const found = new Set<string>();
-  const visit = (value: TlaValue): void => {
-    if (isModelValue(value)) found.add(value.name);
-    else if (value instanceof Set || Array.isArray(value))
-      for (const each of value) visit(each as TlaValue);
-    else if (value instanceof Map)
-      for (const pair of value) pair.forEach((each) => visit(each as TlaValue));
-    else if (typeof value === 'object')
-      Object.values(value as object).forEach((each) => visit(each as TlaValue));
-  };
-  for (const text of Object.values(facts.constants)) visit(values.value(values.parse(text)));
-  for (const { args } of labels) args.forEach(visit);
+  for (const text of Object.values(facts.constants))
+    modelValuesOf(values.value(values.parse(text)), found);
+  for (const { args } of labels) for (const arg of args) modelValuesOf(arg, found);
   return [...found];
 }
