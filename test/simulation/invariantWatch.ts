@@ -15,7 +15,6 @@ import { nodeOf } from '../../src/services/region/replicaNames.ts';
 import { recentWritesMax, wrongToken } from './deduplication.ts';
 import { Durability } from './durability.ts';
 import type { Restarted } from './durability.ts';
-import type { Replica } from '../../src/services/replica/replica.ts';
 import type { ProcessLife } from './processLife.ts';
 import type { Machine } from './machine.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';
@@ -56,10 +55,6 @@ interface Seen {
   life: ProcessLife | undefined;
   turns: number;
 }
-
-/** One in doubt holds what was durable like any other. */
-const replicaOn = ({ node }: Machine, group: number): Replica | undefined =>
-  node?.replicas.get(group) ?? node?.hosting?.doubts.replicaOf(group);
 
 const earlier: Command = { kind: 'noop' };
 
@@ -210,7 +205,7 @@ export class InvariantWatch {
     const { number, last, durability } = group;
     let changed: Observation[] = none;
     for (const { machine } of this.#seen) {
-      const replica = machine.runs ? replicaOn(machine, number) : undefined;
+      const replica = machine.runs ? machine.replica(number) : undefined;
       const before = last.get(machine);
       if (!isThorough && replica?.lasting === before?.state) continue;
       const state = replica?.state;
@@ -218,7 +213,7 @@ export class InvariantWatch {
       if (state === undefined) {
         last.delete(machine);
         // It may have told others of what became durable in the turn in which it ended.
-        const ended = replicaOn(machine, number)?.state;
+        const ended = machine.replica(number)?.state;
         if (ended !== undefined) durability.changed(ended);
         continue;
       }

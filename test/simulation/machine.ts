@@ -3,6 +3,7 @@ import { nodeHealth } from '../../src/services/node/status/nodeHealth.ts';
 import type { Around } from '../../src/services/node/status/nodeHealth.ts';
 import type { StorageNode } from '../../src/services/node/storageNode.ts';
 import type { RegionConfig } from '../../src/services/region/regionConfig.ts';
+import type { Replica } from '../../src/services/replica/replica.ts';
 import type { Log } from '../../src/storage/log/log.ts';
 import { SimulatedDisk } from './disk.ts';
 import type { DiskState } from './processDisk.ts';
@@ -60,6 +61,11 @@ export class Machine {
 
   get runs(): boolean {
     return this.life !== undefined && !this.life.ended;
+  }
+
+  /** Includes a replica in doubt, which holds what was durable like any other. */
+  replica(group: number): Replica | undefined {
+    return this.node?.replicas.get(group) ?? this.node?.hosting?.doubts.replicaOf(group);
   }
 
   /** As an operator is told: the next node may be stopped, or wiped. */

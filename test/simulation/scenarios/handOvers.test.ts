@@ -1,6 +1,7 @@
 /** A leader that gives its group up, and stays. */
 import { expect, it } from 'vitest';
 import { badDays } from '../badDay.ts';
+import { storageNodes } from '../simulatedRegion.ts';
 
 const leaseMs = 2_000;
 
@@ -25,4 +26,32 @@ it('is followed by the second of the others where the first one does not stand',
     { leaseMs },
   );
   expect(Math.max(...times)).toBeLessThan(500);
+});
+
+it('makes way for a member that stood for election unheard, so that it follows again', async () => {
+  await badDays(
+    2,
+    async ({ region, ground }) => {
+      const { leader, network } = region;
+      const replicaOn = (node: string) => region.machine(node).replica(1)!;
+      const candidate = storageNodes.find((node) => node !== leader)!;
+      await ground.pass(leaseMs * 1_000);
+      const heal = ground.befall('mute', candidate, 100_000);
+      replicaOn(candidate).campaign();
+      await ground.pass(100_000);
+      network.reset(candidate);
+      heal();
+      await ground.pass(leaseMs * 1_000);
+      expect(replicaOn(leader).serving).toBe(true);
+      expect(replicaOn(candidate).lasting.phase).toBe('candidate');
+
+      await ground.pass(8 * leaseMs * 1_000);
+      const { ballot } = replicaOn(region.leader).lasting;
+      expect(storageNodes.map((node) => replicaOn(node).lasting.logBallot)).toEqual(
+        storageNodes.map(() => ballot),
+      );
+      expect(replicaOn(candidate).lasting.promised).toEqual(ballot);
+    },
+    { leaseMs },
+  );
 });
