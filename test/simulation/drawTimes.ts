@@ -63,3 +63,13 @@ export function drawTimes(random: SeededRandom, fixedLeaseMs?: number): RegionTi
     rates: hosts.map(rateOf),
   };
 }
+
+/** A region that completes many splits and elections in a few seconds. Its syncs keep each entry in flight for a while. */
+export function drawBriskTimes(random: SeededRandom): RegionTimes {
+  return {
+    ...drawTimes(random, 500),
+    network: { delayUs: random.between(500, 2_000), jitterUs: 1_000, lost: 0, farUs: 0 },
+    disk: { cachedUs: 20, syncUs: random.between(5_000, 20_000) },
+    objects: { answerUs: 10_000, failing: 0.05 },
+  };
+}

@@ -2,11 +2,12 @@
  * What goes wrong in a simulated region, all of it drawn before it begins: so one fault can be left
  * out and the others stay. Which kinds there are, and how often, is drawn anew for every seed.
  */
+import type { Replica } from '../../src/services/replica/replica.ts';
 import { diskDeeds } from './diskFaults.ts';
 import type { SeededRandom } from './seededRandom.ts';
 import { hosts, storageNodes } from './simulatedRegion.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';
-import { trapTypes } from './traps.ts';
+import { anyNode, trapTypes } from './traps.ts';
 import type { Trigger } from './traps.ts';
 
 /**
@@ -98,7 +99,8 @@ const networkDeeds = {
     network.interceptor = {
       refusesConnection: () => false,
       arrived: ({ from, to, frame, deliver }) => {
-        const isLost = from === node && clientHosts.includes(to) && random.chance(0.3);
+        const isAffected = (node === anyNode || from === node) && clientHosts.includes(to);
+        const isLost = isAffected && random.chance(node === anyNode ? 0.15 : 0.3);
         if (isLost) network.reset(to);
         else deliver(frame);
       },
@@ -208,6 +210,25 @@ const timeDeeds = {
   },
 } as const satisfies Record<string, Deed>;
 
+/** Changes the leader of some groups at once, while the node's other groups stay as they are. */
+function changeLeaders(change: (replica: Replica) => unknown): Deed {
+  return (region, random, host) => {
+    const { life, node } = region.machine(host);
+    if (life === undefined || life.ended || node === undefined) return undefined;
+    life.now(() => {
+      for (const replica of node.replicas.values()) if (random.chance(0.6)) change(replica);
+    });
+    return () => undefined;
+  };
+}
+
+const leaderDeeds = {
+  /** Leaders give up their ballots, with whatever they have in flight. */
+  relinquish: changeLeaders((replica) => replica.relinquish()),
+  /** Followers suspect a leader that is alive, as any failure detector may. */
+  suspect: changeLeaders((replica) => replica.lasting.phase === 'follower' && replica.campaign()),
+} as const satisfies Record<string, Deed>;
+
 export const deeds = {
   /** The power fails. */
   powerOff: (region, _, node) => {
@@ -242,15 +263,16 @@ export const deeds = {
     for (const host of hosts) region.startIn(random.below(forUs), host);
     return () => hosts.forEach((host) => region.start(host));
   },
+  ...leaderDeeds,
   ...timeDeeds,
   ...networkDeeds,
   ...diskDeeds,
 } as const satisfies Record<string, Deed>;
 
 export type FaultKind = keyof typeof deeds;
-/** The kinds that seeds draw from. One node at most is `away`, and the other two must be asked for. */
+/** The kinds that seeds draw from. One node at most is `away`, and the others must be asked for. */
 export const faultKinds = (Object.keys(deeds) as readonly FaultKind[]).filter(
-  (kind) => !['away', 'dropReplies', 'garbleTail'].includes(kind),
+  (kind) => !['away', 'dropReplies', 'garbleTail', ...Object.keys(leaderDeeds)].includes(kind),
 );
 
 /** Those that the protocols are there for: processes that come and go, and messages that do not come. */
@@ -273,7 +295,7 @@ export interface Fault {
   readonly atUs: number;
   readonly forUs: number;
   readonly kind: FaultKind;
-  /** `leader`: whoever leads the first group then. */
+  /** `leader`: whoever leads the first group then. `any`: whoever meets the trigger, or all nodes. */
   readonly node: string;
   /** Of its own dice. */
   readonly seed: number;
@@ -383,4 +405,33 @@ export function drawFaults(
     all.push({ place: all.length, atUs, forUs, kind, node, seed: random.next(), ...trigger });
   }
   return { all, untilUs: rhythm.untilUs };
+}
+
+export interface Ambush {
+  readonly forUs: number;
+  readonly types: readonly Trigger['type'][];
+  readonly kinds: readonly FaultKind[];
+}
+
+const ambushEveryUs = 120_000;
+const ambushLastsUs = 100_000;
+
+/**
+ * Precedes `later` by many short faults, each of which strikes the next node that sends or receives one of some messages.
+ * The region recovers from each quickly, so that rare operations keep happening. Meanwhile every node loses some of its responses.
+ */
+export function afterAmbushes(random: SeededRandom, ambush: Ambush, later: Faults): Faults {
+  const { forUs: untilUs, types, kinds } = ambush;
+  const all: Fault[] = [
+    { place: 0, atUs: 0, forUs: untilUs, kind: 'dropReplies', node: anyNode, seed: random.next() },
+  ];
+  for (let atUs = 0; atUs < untilUs; atUs += random.around(ambushEveryUs)) {
+    const kind = random.pick(kinds);
+    const forUs = Math.max(leastUs[kind] ?? 1, random.around(ambushLastsUs));
+    const trigger = { type: random.pick(types), sends: random.chance(0.7) };
+    all.push({ place: all.length, atUs, forUs, kind, node: anyNode, seed: random.next(), trigger });
+  }
+  for (const fault of later.all)
+    all.push({ ...fault, place: all.length, atUs: untilUs + fault.atUs });
+  return { all, untilUs: untilUs + later.untilUs };
 }

@@ -13,6 +13,9 @@ const lostReplies = ['dropReplies', 'silence', 'unheard', 'setClock', 'kill'] as
 /** Faults that test what the log recovers. */
 const damagedLogs = ['shortWrites', 'flipBits', 'powerOff', 'powerOffAtIo', 'failedSync'] as const;
 
+/** Faults that catch an operation in flight, and leave all replicas in place for the next one. */
+const interruptions = ['relinquish', 'relinquish', 'mute', 'mute', 'suspect', 'reset'] as const;
+
 /** The pieces of a replica's copy then arrive faster than they are written. */
 function slowDisks({ machines, network }: SimulatedRegion): void {
   network.times = { delayUs: 200, jitterUs: 100, lost: 0 };
@@ -40,8 +43,23 @@ const variants: readonly Variant[] = [
   // A few such values exceed every limit on the size of a message, a batch or a piece of a copy.
   { briefUs: 4_000_000, clients: 2, valueBytes: 300_000 },
   { briefUs: 1_000_000, clients: 3, aimed: true },
-  { briefUs: 4_000_000, clients: 1, transactions: true },
-  { briefUs: 4_000_000, clients: 4, splits: true },
+  {
+    briefUs: 2_500_000,
+    clients: 1,
+    transactions: true,
+    ambush: { forUs: 3_000_000, types: ['steps'], kinds: interruptions },
+  },
+  {
+    briefUs: 2_000_000,
+    clients: 8,
+    restUs: 40_000,
+    splits: true,
+    ambush: {
+      forUs: 3_000_000,
+      types: ['split', 'split', 'split', 'accept', 'prepare'],
+      kinds: interruptions,
+    },
+  },
   // Long faults, then damage to the items and, for one seed in three, a drill.
   { clients: 3 },
 ];
@@ -50,7 +68,7 @@ const variants: readonly Variant[] = [
 const unjudgedMax = 0.02;
 
 async function run(options: StormOptions): Promise<HarnessRun> {
-  const { failure, deviation, held, history, happened, leaders, changes } = await storm({
+  const { failure, deviation, held, history, happened, leaders, changes, traffic } = await storm({
     ...options,
     held: true,
   });
@@ -60,6 +78,7 @@ async function run(options: StormOptions): Promise<HarnessRun> {
     'client operations': history.length,
     'steps judged': sum(held.map(({ judged }) => judged)),
     'steps not judged': sum(held.map(({ skipped }) => skipped)),
+    ...traffic,
     faults: happened.length,
     elections: leaders,
     'membership changes': changes,

@@ -39,6 +39,12 @@ export interface Interceptor {
   refusesConnection(from: string, to: string): boolean;
 }
 
+/** Observes the frames that one end of a connection sends, and those that it is about to read. */
+export interface Tap {
+  readonly sent: (frame: Buffer) => void;
+  readonly read: (frame: Buffer) => void;
+}
+
 /** What is not acknowledged is sent again after so long, then after twice as long, and so on. */
 const againUs = 200_000;
 const againUsMax = 120_000_000;
@@ -119,6 +125,7 @@ class Way {
 class End implements Link {
   readonly remote: string;
   readonly life: ProcessLife;
+  tap: Tap | undefined;
   readonly #network: Network;
   readonly #events: LinkEvents;
   readonly #way: Way;
@@ -154,6 +161,7 @@ class End implements Link {
     const frame = Buffer.from(content);
     const sentUs = this.#network.events.nowUs;
     this.#unsentBytes += frame.length;
+    this.tap?.sent(frame);
     this.#network.traps.passed({ host: this.life.host, remote: this.remote }, true, frame);
     this.#way.send(() => {
       this.#unsentBytes -= frame.length;
@@ -199,6 +207,7 @@ class End implements Link {
     this.life.now(() => {
       if (this.#closed) return;
       this.#network.events.note(crc32(frame));
+      this.tap?.read(frame);
       if (this.#heard === undefined) this.#events.frame(frame, this);
       else this.#heard(frame);
     });
@@ -239,6 +248,8 @@ export class Network {
   /** Told of every frame as it comes. */
   flew: ((flight: Omit<Flight, 'cameUs'>) => void) | undefined;
   interceptor: Interceptor | undefined;
+  /** Returns the taps of a new connection: that of the dialler, then that of the listener. */
+  tap: ((dialler: ProcessLife, host: string) => readonly [Tap, Tap] | undefined) | undefined;
   readonly calm: NetworkTimes;
   times: NetworkTimes;
 
@@ -366,6 +377,7 @@ export class Network {
       const far = this.#endOf(door.life, door.events, life.host);
       const near = this.#endOf(life, events, address.host);
       this.#dialled.add(near);
+      [near.tap, far.tap] = this.tap?.(life, address.host) ?? [];
       near.joined(far);
       far.joined(near);
       far.accepted(() => answered(near));

@@ -9,20 +9,25 @@ import { Metadata } from '../../src/services/metadata/metadata.ts';
 import { ItemClient } from '../../src/services/requests/itemClient.ts';
 import { partitionPrefix } from '../../src/services/requests/keyLayout.ts';
 import type { Client } from '../../src/services/requests/client.ts';
+import type { SeededRandom } from './seededRandom.ts';
 import { SimulatedEndpoint } from './simulatedEndpoint.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';
 import type { KeyClient } from './workload.ts';
 
 export const keysTable = 'keys';
 const retryUs = 200_000;
+const forgetShare = 0.7;
 /** No item is an empty text. */
 const kept = (value: string | null): string | null => (value === null ? null : `=${value}`);
 
 export class PlacedKeys {
   readonly #region: SimulatedRegion;
+  readonly #forgetting: SeededRandom | undefined;
   #record: PlacedRecord | undefined;
 
-  constructor(region: SimulatedRegion) {
+  /** With `forgetting`, clients often lose their routes, as a new endpoint has none, and follow moved keys again. */
+  constructor(region: SimulatedRegion, forgetting?: SeededRandom) {
+    this.#forgetting = forgetting;
     this.#region = region;
   }
 
@@ -61,7 +66,7 @@ export class PlacedKeys {
   clientOf(client: Client): KeyClient {
     let items: ItemClient | undefined;
     const placed = (): ItemClient => {
-      if (items !== undefined) return items;
+      if (items !== undefined && this.#forgetting?.chance(forgetShare) !== true) return items;
       const { id, parts = [], owners } = this.#record!;
       items = new ItemClient(client, this.#region.config.groups.length);
       items.place([id], parts, owners);

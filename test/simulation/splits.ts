@@ -4,6 +4,7 @@ import { SeededRandom } from './seededRandom.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';
 
 const splitsMax = 8;
+const pausesUs = [200_000, 1_000_000, 5_000_000] as const;
 /** Of all places, as far apart as groups split. */
 const shares = 1_000;
 
@@ -12,6 +13,8 @@ export interface SplitsOptions {
   readonly seed: number;
   readonly table: string;
   readonly isOver: () => boolean;
+  /** A run of a few seconds needs the shortest pauses to see several splits. */
+  readonly isRapid?: boolean;
 }
 
 /** Whether a group has split. */
@@ -29,9 +32,10 @@ export async function splitNowAndThen({
   seed,
   table,
   isOver,
+  isRapid = false,
 }: SplitsOptions): Promise<void> {
   const random = new SeededRandom(seed, 9);
-  const meanUs = random.pick([200_000, 1_000_000, 5_000_000]);
+  const meanUs = isRapid ? pausesUs[0] : random.pick(pausesUs);
   const wait = (): Promise<void> =>
     new Promise((done) => region.events.in(random.around(meanUs), done));
   for (let splits = 0; splits < splitsMax;) {

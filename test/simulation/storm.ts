@@ -17,13 +17,13 @@ import { constantsOf } from './directed/specValues.ts';
 import { disasterStorm } from './disasters/disasters.ts';
 import { closeCalls } from './drills/closeCalls.ts';
 import { drill } from './drills/drills.ts';
-import { clientHosts, deeds, drawFaults } from './faults.ts';
+import { afterAmbushes, clientHosts, deeds, drawFaults } from './faults.ts';
 import type { Fault, FaultKind } from './faults.ts';
 import { holdSteps } from './heldSteps.ts';
 import type { HeldSteps } from './heldSteps.ts';
 import { InvariantWatch } from './invariantWatch.ts';
 import { SeededRandom } from './seededRandom.ts';
-import { drawTimes, limitsOf } from './drawTimes.ts';
+import { drawBriskTimes, drawTimes, limitsOf } from './drawTimes.ts';
 import { SimulatedRegion, spareNode, storageNodes } from './simulatedRegion.ts';
 import type { RegionTimes } from './simulatedRegion.ts';
 import { proceedWithout } from './operator.ts';
@@ -34,6 +34,7 @@ import { Scrubs } from './scrubs.ts';
 import { splitNowAndThen } from './splits.ts';
 import type { StormOptions, StormResult } from './stormOptions.ts';
 import { TableWorkload } from './tableWorkload.ts';
+import { TrafficWatch } from './traffic/trafficWatch.ts';
 import { holdTransactions } from './transactionStep/holdTransactions.ts';
 import { Workload } from './workload.ts';
 import type { KeyClient, SimulatedClient } from './workload.ts';
@@ -59,7 +60,7 @@ function workloadOf({ transactions, tables, bulk }: StormOptions) {
 }
 
 function timesOf(random: SeededRandom, o: StormOptions, layout: Layout | undefined): RegionTimes {
-  const times = drawTimes(random, layout && directedLeaseMs);
+  const times = o.ambush ? drawBriskTimes(random) : drawTimes(random, layout && directedLeaseMs);
   if (o.briefUs === undefined && layout === undefined) return times;
   const limits = limitsOf(random);
   if (layout === undefined) return { ...times, limits };
@@ -80,6 +81,7 @@ class Storm {
   /** How long there are any. */
   readonly #faultsUs: number;
   readonly faults: readonly Fault[];
+  readonly traffic: TrafficWatch | undefined;
 
   readonly #director: Director | undefined;
   readonly #isBrief: boolean;
@@ -96,12 +98,14 @@ class Storm {
     const region = new SimulatedRegion(seed, timesOf(random, o, layout), isWide);
     this.#region = region;
     this.#isBrief = o.briefUs !== undefined;
+    if (o.held === true) this.traffic = new TrafficWatch(region);
     o.prepare?.(region);
     const { behaviour } = o;
     const until = this.#until.bind(this);
     this.#director =
       layout && behaviour && new Director({ region, behaviour, layout, seed, until });
-    if (isPlaced) this.#placed = new PlacedKeys(this.#region);
+    if (isPlaced)
+      this.#placed = new PlacedKeys(region, this.#isBrief ? new SeededRandom(seed, 20) : undefined);
     const { events, network } = this.#region;
     if (flew !== undefined) {
       network.flew = (flight) => flew({ ...flight, cameUs: events.nowUs });
@@ -110,12 +114,15 @@ class Storm {
       { length: random.between(2, 12) * (isPlaced ? 4 : 1) },
       (_, i) => `k${i}`,
     );
-    const { all, untilUs } = drawFaults(new SeededRandom(seed, 6), o.briefUs, o.faultKinds);
+    const drawn = drawFaults(new SeededRandom(seed, 6), o.briefUs, o.faultKinds);
+    const { all, untilUs } = o.ambush
+      ? afterAmbushes(new SeededRandom(seed, 21), o.ambush, drawn)
+      : drawn;
     this.#faultsUs = untilUs;
     // What lasts longer is not looked at more often.
     const rests = this.#isBrief ? [30_000, 60_000, 150_000] : [50_000, 200_000, 1_000_000];
     const calmUs = Math.max(random.pick(rests), untilUs / callsOfClient);
-    const restUs = isPlaced && !this.#isBrief ? busyUs : calmUs;
+    const restUs = o.restUs ?? (isPlaced && !this.#isBrief ? busyUs : calmUs);
     const own = new SeededRandom(seed, 5);
     this.#own = own;
     const repeats = random.chance(0.25);
@@ -157,7 +164,8 @@ class Storm {
           this.#director?.clients.wrong ??
           this.#tables?.endpoints.wrong ??
           this.#held.find(({ wrong }) => wrong !== undefined)?.wrong ??
-          watch.look(),
+          watch.look() ??
+          this.traffic?.wrong,
       );
     try {
       for (const phase of this.#phases) if (this.#failure === undefined) this.#fail(await phase());
@@ -165,6 +173,7 @@ class Storm {
       unhandled(error);
     } finally {
       region.end();
+      this.traffic?.end();
       process.off('unhandledRejection', unhandled);
     }
     const workloads = [this.#director?.clients, this.#workload, this.#tables];
@@ -214,7 +223,14 @@ class Storm {
       this.#tables?.begin();
       const [region, isOver] = [this.#region, (): boolean => this.#isMended];
       const splitting =
-        this.#placed && splitNowAndThen({ region, seed: this.#seed, table: keysTable, isOver });
+        this.#placed &&
+        splitNowAndThen({
+          region,
+          seed: this.#seed,
+          table: keysTable,
+          isOver,
+          isRapid: this.#isBrief,
+        });
       for (const fault of this.faults) this.#plan(fault);
       await this.#until(this.#faultsUs);
       this.#mend();
@@ -281,11 +297,12 @@ class Storm {
     events.in(atUs, () => {
       const node = whom === 'leader' ? this.#region.leader : whom;
       if (trigger === undefined) return this.#befall(fault, node);
-      const befall = (): void => {
-        if (!this.#isMended) this.#befall(fault, node);
+      const befall = (host: string): void => {
+        if (!this.#isMended) this.#befall(fault, host);
       };
       // Nothing happens to a process in the middle of what it does.
-      const spring = trigger.sends ? (): void => void events.in(0, befall) : befall;
+      const spring = (_: string, host: string): void =>
+        trigger.sends ? void events.in(0, () => befall(host)) : befall(host);
       const disarm = network.traps.arm({ ...trigger, node, spring });
       this.#ends.push(disarm);
     });
@@ -451,6 +468,7 @@ export async function storm(o: StormOptions): Promise<StormResult> {
       ...seen,
       ...(!fits && { deviation: { step: 0, reason: layout } }),
       held: held.flatMap(({ counts }) => counts),
+      traffic: one.traffic?.counts,
     };
   } finally {
     for (const each of held) each.end();

@@ -3,9 +3,10 @@ import type { Deviation, ModelBehaviour } from 'bisim';
 import type { Operation } from '../../conformance/history.ts';
 import type { Flight, Said } from './diagram.ts';
 import type { DisasterKind } from './disasters/kinds.ts';
-import type { Fault, FaultKind } from './faults.ts';
+import type { Ambush, Fault, FaultKind } from './faults.ts';
 import type { HeldSteps } from './heldSteps.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';
+import type { TrafficWatch } from './traffic/trafficWatch.ts';
 
 export interface StormOptions {
   readonly seed: number;
@@ -18,7 +19,7 @@ export interface StormOptions {
   readonly transactions?: boolean;
   /** Their table has groups for itself, which split. */
   readonly splits?: boolean;
-  /** Each step of a replica is held to the spec; see heldSteps.ts. */
+  /** Each step of a replica is checked against the specs, and all traffic against the chosen logs. */
   readonly held?: boolean;
   /** Before its faults the region goes through close calls; see drills/closeCalls.ts, and laterIndex.ts for tables. */
   readonly aimed?: boolean;
@@ -32,6 +33,10 @@ export interface StormOptions {
   readonly bulk?: boolean;
   /** Only these faults happen, to any node or the leader. Default: a subset chosen by the seed. */
   readonly faultKinds?: readonly FaultKind[];
+  /** The seed's faults are preceded by short ones that wait for certain messages. */
+  readonly ambush?: Ambush;
+  /** The mean pause between two calls of a native client. Default: chosen by the seed. */
+  readonly restUs?: number;
   /** The size of the native clients' values. Default: chosen by the seed, at most 2 KB. */
   readonly valueBytes?: number;
   /** Called before the nodes start. Negative controls use it to plant a fault. */
@@ -63,6 +68,8 @@ export interface StormResult {
   readonly readyMs: number;
   /** Steps that were held to each spec. */
   readonly held: HeldSteps['counts'];
+  /** What the checks of the traffic covered, if steps were checked too. */
+  readonly traffic?: TrafficWatch['counts'] | undefined;
   /** The first step of the behaviour that the nodes did not take. */
   readonly deviation?: Deviation | undefined;
   readonly history: readonly Operation[];

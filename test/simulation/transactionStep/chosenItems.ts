@@ -3,10 +3,17 @@
  * all that its parent had, as `Split` of specs/transaction/Transaction.tla says.
  */
 import type { KeyValue } from '../../../src/protocol/replication/commandLog.ts';
-import { owns } from '../../../src/protocol/split.ts';
+import { born, owns } from '../../../src/protocol/split.ts';
 import type { Range } from '../../../src/protocol/split.ts';
 import type { Look } from '../../../src/services/transactions/draft.ts';
-import { placeOfKey, rangeKey, tableOfKey } from '../../../src/storage/placement.ts';
+import { latin1Of } from '../../../src/storage/items/itemCodec.ts';
+import {
+  hasPlace,
+  isFence,
+  placeOfKey,
+  rangeKey,
+  tableOfKey,
+} from '../../../src/storage/placement.ts';
 import { rangeText, readRange } from '../../../src/storage/rangeText.ts';
 import type { Counted } from './chosenSteps.ts';
 
@@ -28,7 +35,7 @@ export class ChosenItems {
     return group;
   }
 
-  #range(group: number): Range | undefined {
+  rangeOf(group: number): Range | undefined {
     const text = this.look(group)(rangeKey);
     return text === null ? undefined : readRange(text);
   }
@@ -46,9 +53,20 @@ export class ChosenItems {
     };
   }
 
+  /** The values of the keys from `from` on and before `until`, in the order of the keys' bytes. */
+  valuesIn(group: number, from: string, until: string): readonly string[] {
+    const [first, end] = [latin1Of(from), latin1Of(until)];
+    const found: (readonly [bytes: string, value: string])[] = [];
+    for (const [key, value] of this.#group(group).values) {
+      const bytes = latin1Of(key);
+      if (value !== null && first <= bytes && bytes < end) found.push([bytes, value]);
+    }
+    return found.sort(([a], [b]) => (a < b ? -1 : 1)).map(([, value]) => value);
+  }
+
   /** Who has a key now that this group has, or had. */
   ownerOf(group: number, key: string): number {
-    const range = this.#range(group);
+    const range = this.rangeOf(group);
     if (range === undefined || owns(range, placeOfKey(key))) return group;
     if (range.child === null) throw new Error('it is about a key that its group never had');
     return this.ownerOf(range.child.group, key);
@@ -56,7 +74,7 @@ export class ChosenItems {
 
   /** A child that has chosen nothing of its own, and has this key. */
   isBornWith(group: number, key: string): boolean {
-    const range = this.#group(group).isNewborn ? this.#range(group) : undefined;
+    const range = this.#group(group).isNewborn ? this.rangeOf(group) : undefined;
     return range?.table === tableOfKey(key) && owns(range, placeOfKey(key));
   }
 
@@ -68,15 +86,17 @@ export class ChosenItems {
     const own = this.#group(group);
     const { values } = own;
     own.isNewborn = false;
-    const before = writes.some(({ key }) => key === rangeKey) ? this.#range(group) : undefined;
+    const before = writes.some(({ key }) => key === rangeKey) ? this.rangeOf(group) : undefined;
     for (const { key, value } of writes) {
       if (value !== (values.get(key) ?? null)) this.#changedAt.set(key, slot);
       values.set(key, value);
     }
-    const child = before && this.#range(group)?.child;
+    const child = before && this.rangeOf(group)?.child;
     if (!child || child.group === before.child?.group) return;
-    const range = rangeText({ ...child, table: before.table, child: before.child });
-    const inherited = new Map(values).set(rangeKey, range);
+    const range = rangeText(born(before, this.rangeOf(group)!, slot)!);
+    // Other keys, such as the marks of indexes, stay with the parent.
+    const inherited = new Map([...values].filter(([key]) => hasPlace(key) || isFence(key)));
+    inherited.set(rangeKey, range);
     this.#groups.set(child.group, { values: inherited, base: slot, isNewborn: true });
   }
 }

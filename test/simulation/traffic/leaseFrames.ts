@@ -1,0 +1,45 @@
+/**
+ * Nodes renew and grant the leases of all groups in one frame, and repeat it without asking their
+ * replicas. Invariant: such a frame says only what each replica would say itself.
+ */
+import { sameBallot } from '../../../src/protocol/replication/ballot.ts';
+import { LeaseReader } from '../../../src/services/node/links/leaseRounds.ts';
+import type { LeaseMessage } from '../../../src/services/replica/leaseShares.ts';
+import type { ByteReader } from '../../../src/world/bytes.ts';
+import type { Machine } from '../machine.ts';
+
+function wouldSay(machine: Machine, group: number, message: LeaseMessage): boolean {
+  const state = machine.replica(group)?.lasting;
+  if (state === undefined || !sameBallot(state.promised, message.ballot)) return false;
+  return message.type === 'grant' ? state.group.id === message.from : state.phase === 'leader';
+}
+
+/** The lease frames of one connection, as its receiver would read them. */
+export class LeaseFrames {
+  readonly #sender: Machine;
+  readonly #reader = new LeaseReader();
+  /** A replica may change its ballot between making a message and the flush, but only once. */
+  readonly #outdated = new Set<string>();
+
+  constructor(sender: Machine) {
+    this.#sender = sender;
+  }
+
+  sent(frame: ByteReader): string | undefined {
+    const sender = this.#sender;
+    const outdated = new Set<string>();
+    // A node that is starting sends before the simulator can see its replicas.
+    const isVisible = sender.node !== undefined;
+    this.#reader.read(frame).each((group, message) => {
+      if (!isVisible || wouldSay(sender, group, message)) return;
+      outdated.add(
+        `${message.type}s the lease of ${JSON.stringify(message.ballot)} in group ${group}`,
+      );
+    });
+    for (const lease of outdated) {
+      if (this.#outdated.has(lease)) return `${sender.id} ${lease}, although its replica does not`;
+      this.#outdated.add(lease);
+    }
+    return undefined;
+  }
+}

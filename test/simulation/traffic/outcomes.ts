@@ -1,0 +1,87 @@
+/**
+ * Checks what clients report of their writes against the frames that they sent and read. A client
+ * that guesses is caught even when its guess is right, which a history cannot do.
+ *
+ * Invariants:
+ * - A write is reported as applied only if an attempt was acknowledged.
+ * - A write is reported to have had no effect only if every attempt was rejected.
+ * - A write takes a new token only if every attempt with the earlier ones was rejected.
+ */
+import { OutcomeUnknown } from '../../../src/services/requests/client.ts';
+import type { Request, Response } from '../../../src/services/requests/requestCodec.ts';
+import { excerpt, isRejection } from './responses.ts';
+
+interface Attempts {
+  /** Sent, and not known by the client to be rejected. */
+  live: number;
+  isAcknowledged: boolean;
+}
+
+interface Call {
+  readonly key: string;
+  /** The start of the value or change. Attempts are matched by it, because a call may change its token. */
+  readonly payload: string | null;
+  readonly tokens: Attempts[];
+  /** An equal call overlaps with it, so their attempts cannot be told apart. */
+  isAmbiguous: boolean;
+}
+
+export type Outcome = { readonly isApplied: boolean } | { readonly error: unknown };
+
+const startOf = (payload: string | null): string | null => payload?.slice(0, 2_000) ?? null;
+
+function wrongOutcome({ tokens }: Call, outcome: Outcome): string | undefined {
+  const live = tokens.filter((attempts) => attempts.live > 0);
+  if (live.length > 1) return 'took a new token while an earlier attempt could still take effect';
+  if ('error' in outcome && outcome.error instanceof OutcomeUnknown) return undefined;
+  if ('isApplied' in outcome && outcome.isApplied) {
+    if (live.some(({ isAcknowledged }) => isAcknowledged)) return undefined;
+    return 'is reported as applied, but no attempt was acknowledged';
+  }
+  if (live.length === 0) return undefined;
+  const how = 'error' in outcome ? ` (${String(outcome.error)})` : '';
+  return `is reported to have had no effect${how}, but an attempt was not rejected`;
+}
+
+/** The writes of one client. */
+export class Outcomes {
+  readonly #open = new Set<Call>();
+  readonly #tokens = new Map<string, Attempts>();
+
+  #callsOf(key: string, payload: string | null): readonly Call[] {
+    return [...this.#open].filter((call) => call.key === key && call.payload === startOf(payload));
+  }
+
+  /** Returns the check of the call's outcome. */
+  began(key: string, payload: string | null): (outcome: Outcome) => string | undefined {
+    const equal = this.#callsOf(key, payload);
+    for (const other of equal) other.isAmbiguous = true;
+    const call: Call = {
+      key,
+      payload: startOf(payload),
+      tokens: [],
+      isAmbiguous: equal.length > 0,
+    };
+    this.#open.add(call);
+    return (outcome) => {
+      this.#open.delete(call);
+      const wrong = call.isAmbiguous ? undefined : wrongOutcome(call, outcome);
+      return wrong && `a write of ${excerpt(key)} ${wrong}`;
+    };
+  }
+
+  /** Returns a function to call when the client reads the response. */
+  sent({ key, op }: Request): ((response: Response) => void) | undefined {
+    if (!('token' in op)) return undefined;
+    const attempts = this.#tokens.get(op.token) ?? { live: 0, isAcknowledged: false };
+    if (!this.#tokens.has(op.token)) {
+      this.#tokens.set(op.token, attempts);
+      this.#callsOf(key, op.kind === 'change' ? op.change : op.value)[0]?.tokens.push(attempts);
+    }
+    attempts.live += 1;
+    return (response) => {
+      if (isRejection(response)) attempts.live -= 1;
+      attempts.isAcknowledged ||= response.status === 'ok';
+    };
+  }
+}

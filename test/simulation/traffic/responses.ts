@@ -1,0 +1,168 @@
+/**
+ * Checks what nodes answer against the chosen logs. A history shows a wrong response only if a later
+ * read contradicts it, and never shows those that endpoints and their workers receive.
+ *
+ * Invariants:
+ * - A write is acknowledged only if it is chosen, and is not chosen if all its attempts were rejected.
+ * - Transaction steps are answered only with what they returned on the chosen log.
+ * - A strong read returns what was chosen when it arrived, and comes from the owner of its keys.
+ * - No entry writes outside the range that its group has at that slot.
+ */
+import { sameCommand } from '../../../src/protocol/replication/commandLog.ts';
+import type { Command, CommandLog } from '../../../src/protocol/replication/commandLog.ts';
+import { owns } from '../../../src/protocol/split.ts';
+import type { StepTaken } from '../../../src/services/node/serving/stepsOrder.ts';
+import { readPage } from '../../../src/services/requests/itemRequests.ts';
+import type { RangeOp } from '../../../src/services/requests/itemRequests.ts';
+import { timeGroup } from '../../../src/services/requests/requestCodec.ts';
+import type { Request, Response } from '../../../src/services/requests/requestCodec.ts';
+import { areSteps } from '../../../src/services/transactions/steps.ts';
+import { hasPlace, itemMark, placeOfKey, tablePrefixOf } from '../../../src/storage/placement.ts';
+import { ChosenItems } from '../transactionStep/chosenItems.ts';
+
+/** Returns what is wrong with the response to one request. */
+export type ResponseCheck = (response: Response) => string | undefined;
+
+/** One evaluation of a request's transaction steps by a leader. */
+interface Evaluation {
+  readonly draft: StepTaken['draft'];
+  readonly group: number;
+  /** The leader's log and commit before it. */
+  readonly log: CommandLog;
+  readonly commit: number;
+  readonly answers: string[];
+}
+
+/** The attempt had no effect, and never will. */
+export const isRejection = ({ status }: Response): boolean =>
+  status !== 'ok' && status !== 'unknown';
+
+export const excerpt = (text: string | null): string => JSON.stringify(text?.slice(0, 200) ?? null);
+
+export class Responses {
+  readonly #items = new ChosenItems();
+  /** By group. A child's log has a hole for each slot of its parent. */
+  readonly #logs = new Map<number, Command[]>();
+  readonly #chosenTokens = new Set<string>();
+  /** By token, the attempts that have reached a node and were not rejected. */
+  readonly #liveAttempts = new Map<string, number>();
+  readonly #evaluations = new Map<string, Evaluation[]>();
+
+  #logOf(group: number): Command[] {
+    const log = this.#logs.get(group) ?? new Array<Command>(this.#items.baseOf(group));
+    this.#logs.set(group, log);
+    return log;
+  }
+
+  /** Every storage replica applies each slot. The first one to do so defines the chosen log. */
+  applied(group: number, slot: number, command: Command): string | undefined {
+    const log = this.#logOf(group);
+    if (slot > log.length + 1) return `group ${group} applies slot ${slot} after ${log.length}`;
+    if (slot <= log.length) {
+      if (sameCommand(command, log[slot - 1])) return undefined;
+      return `replicas of group ${group} apply different commands in slot ${slot}`;
+    }
+    log.push(command);
+    if (command.kind !== 'write') return undefined;
+    const writes = [command, ...(command.also ?? [])];
+    const foreign = writes.find(({ key }) => !this.#owns(group, key));
+    this.#items.write({ group, slot, writes });
+    this.#chosenTokens.add(command.call);
+    if (foreign === undefined) return this.#chosenThoughRejected(command.call);
+    return `slot ${slot} of group ${group} writes ${excerpt(foreign.key)}, which is outside its range`;
+  }
+
+  stepTaken({ replica, call, draft, answer }: StepTaken): void {
+    const all = this.#evaluations.get(call) ?? [];
+    this.#evaluations.set(call, all);
+    const { log, commit } = replica.lasting;
+    if (all.at(-1)?.draft !== draft)
+      all.push({ draft, group: replica.group, log, commit, answers: [] });
+    all.at(-1)!.answers.push(JSON.stringify(answer));
+  }
+
+  /** To be called just before a node reads the request. */
+  arrived({ group, key, op }: Request): ResponseCheck | undefined {
+    if (group === timeGroup) return undefined;
+    if ('token' in op) return this.#writeCheck(group, op);
+    if (op.kind === 'get' || (op.kind === 'item' && !op.isEventual))
+      return this.#readCheck(group, key);
+    return op.kind === 'range' && !op.isEventual ? this.#rangeCheck(group, key, op) : undefined;
+  }
+
+  #owns(group: number, key: string): boolean {
+    const range = hasPlace(key) ? this.#items.rangeOf(group) : undefined;
+    return range === undefined || owns(range, placeOfKey(key));
+  }
+
+  #chosenThoughRejected(token: string): string | undefined {
+    if (!this.#chosenTokens.has(token) || this.#liveAttempts.get(token) !== 0) return undefined;
+    return `write ${token} is chosen, although every attempt of it was rejected`;
+  }
+
+  #writeCheck(group: number, op: Extract<Request['op'], { token: string }>): ResponseCheck {
+    const { token } = op;
+    const count = (by: number): void =>
+      void this.#liveAttempts.set(token, (this.#liveAttempts.get(token) ?? 0) + by);
+    count(1);
+    return (response) => {
+      if (isRejection(response)) count(-1);
+      if (response.status !== 'ok') return this.#chosenThoughRejected(token);
+      if (op.kind === 'change' && areSteps(op.change)) {
+        const evaluations = this.#evaluations.get(token) ?? [];
+        if (evaluations.some((each) => this.#explains(each, token, response))) return undefined;
+        return `group ${group} answers transaction steps with ${excerpt(response.value)}, which its chosen log does not support`;
+      }
+      if (this.#chosenTokens.has(token)) return undefined;
+      return `group ${group} acknowledges write ${token}, which is not chosen`;
+    };
+  }
+
+  #explains(evaluation: Evaluation, token: string, { value }: Response): boolean {
+    const { draft, group, log, commit, answers } = evaluation;
+    const chosen = this.#logOf(group);
+    const isOnChosenLog = log
+      .slice(commit + 1)
+      .every((command, i) => sameCommand(command, chosen[commit + i]));
+    const next = chosen[log.length];
+    const isWritten = draft.writes.length === 0 || (next?.kind === 'write' && next.call === token);
+    // A repeated request is acknowledged without the answers.
+    return isOnChosenLog && isWritten && (value === null || value === `[${answers.join()}]`);
+  }
+
+  #readCheck(group: number, key: string): ResponseCheck {
+    const [isOwner, chosen] = [this.#owns(group, key), this.#items.look(group)(key)];
+    return ({ status, value }) => {
+      if (status !== 'ok' || (isOwner && value === chosen)) return undefined;
+      const instead = isOwner ? `${excerpt(chosen)} is chosen` : 'the key is outside its range';
+      return `group ${group} returns ${excerpt(value)} for ${excerpt(key)}, but ${instead}`;
+    };
+  }
+
+  #ownsAll(group: number, from: string, until: string): boolean {
+    const end = hasPlace(from) ? (this.#items.rangeOf(group)?.until ?? null) : null;
+    return this.#owns(group, from) && (end === null || until <= tablePrefixOf(from) + end);
+  }
+
+  #rangeCheck(group: number, from: string, op: RangeOp): ResponseCheck {
+    const isOwner = this.#ownsAll(group, from, op.until);
+    const look = this.#items.look(group);
+    // An entry of a local index holds the key of its item.
+    const chosen = this.#items
+      .valuesIn(group, from, op.until)
+      .flatMap((value) => (value.startsWith(itemMark) ? look(value) : value) ?? []);
+    if (op.isReverse) chosen.reverse();
+    return ({ status, value }) => {
+      if (status !== 'ok') return undefined;
+      const read = `a range read of group ${group} from ${excerpt(from)}`;
+      if (!isOwner) return `${read} is answered, although it exceeds the group's range`;
+      const { items, isCut } = readPage(value ?? '');
+      const wrong = (isCut || items.length > chosen.length ? items : chosen).findIndex(
+        (_, i) => items[i] !== chosen[i],
+      );
+      if (wrong < 0) return undefined;
+      const [returned, expected] = [items, chosen].map((all) => excerpt(all[wrong] ?? null));
+      return `${read} returns ${returned} as item ${wrong}, but ${expected} is chosen`;
+    };
+  }
+}

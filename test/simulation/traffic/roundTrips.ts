@@ -1,0 +1,97 @@
+/**
+ * Invariant: what replicas send is decoded as it was given to the encoder. The specs judge each
+ * replica's steps alone, so they accept a message that has changed on the way.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import { LeaseReader, LeaseWriter } from '../../../src/services/node/links/leaseRounds.ts';
+import { Peers } from '../../../src/services/node/links/peers.ts';
+import type { LeaseMessage } from '../../../src/services/replica/leaseShares.ts';
+import {
+  contentOf,
+  readMessage,
+  writeMessage,
+} from '../../../src/services/replica/messageCodec.ts';
+import type { GroupMessage } from '../../../src/services/replica/messageCodec.ts';
+import { ByteReader, ByteWriter } from '../../../src/world/bytes.ts';
+
+type Report = (wrong: string) => void;
+
+/** Frequent messages are much alike, so only the first ones of each type are decoded. */
+const roundTripsMax = 200;
+
+function watchMessages(report: Report): () => void {
+  const counts = new Map<GroupMessage['type'], number>();
+  const { send } = Peers.prototype;
+  Peers.prototype.send = function (this: Peers, node, group, message) {
+    const count = counts.get(message.type) ?? 0;
+    if (count < roundTripsMax) {
+      counts.set(message.type, count + 1);
+      const to = new ByteWriter();
+      writeMessage(to, group, message);
+      if (!isDeepStrictEqual(readMessage(new ByteReader(to.take())), { group, message }))
+        report(`a '${message.type}' message of group ${group} is not read as it was written`);
+    }
+    send.call(this, node, group, message);
+  };
+  return () => void (Peers.prototype.send = send);
+}
+
+interface Lease {
+  readonly group: number;
+  readonly message: LeaseMessage;
+}
+
+/** What one writer was given, for its next frame and for its last. */
+interface Rounds {
+  readonly reader: LeaseReader;
+  next: Lease[];
+  last: readonly Lease[];
+}
+
+const textOf = (leases: readonly Lease[]): string =>
+  leases
+    .map(
+      ({ group, message: { type, ballot, sentAtMs } }) =>
+        `${type} ${group} ${ballot.epoch}.${ballot.round}.${ballot.replica} at ${sentAtMs}`,
+    )
+    .join(', ');
+
+function watchLeaseRounds(report: Report): () => void {
+  const all = new WeakMap<LeaseWriter, Rounds>();
+  const roundsOf = (writer: LeaseWriter): Rounds => {
+    if (!all.has(writer)) all.set(writer, { reader: new LeaseReader(), next: [], last: [] });
+    return all.get(writer)!;
+  };
+  const { add, repeat, take } = LeaseWriter.prototype;
+  LeaseWriter.prototype.add = function (this: LeaseWriter, group, message) {
+    const isAdded = add.call(this, group, message);
+    if (isAdded) roundsOf(this).next.push({ group, message });
+    return isAdded;
+  };
+  LeaseWriter.prototype.repeat = function (this: LeaseWriter, sentAtMs) {
+    const rounds = roundsOf(this);
+    rounds.next = rounds.last.map(({ group, message }) => ({
+      group,
+      message: { ...message, sentAtMs },
+    }));
+    repeat.call(this, sentAtMs);
+  };
+  LeaseWriter.prototype.take = function (this: LeaseWriter) {
+    const [rounds, frame] = [roundsOf(this), take.call(this)];
+    const from = new ByteReader(frame);
+    const leases: Lease[] = [];
+    contentOf(from);
+    rounds.reader.read(from).each((group, message) => leases.push({ group, message }));
+    const [given, read] = [textOf(rounds.next), textOf(leases)];
+    if (read !== given) report(`the lease round [${given}] is read as [${read}]`);
+    [rounds.last, rounds.next] = [rounds.next, []];
+    return frame;
+  };
+  return () => void Object.assign(LeaseWriter.prototype, { add, repeat, take });
+}
+
+/** Returns a function that removes the hooks. */
+export function watchRoundTrips(report: Report): () => void {
+  const ends = [watchMessages(report), watchLeaseRounds(report)];
+  return () => ends.forEach((end) => end());
+}
