@@ -41,6 +41,8 @@ const isBefore = (a: Planned, b: Planned): boolean =>
 export type Until = (forUs: number, isOver?: () => boolean) => Promise<void>;
 
 export class Events {
+  /** The world whose events are running, for hooks on classes that all worlds share. */
+  static running: Events | undefined;
   /** Called after each event, with all that it set off. */
   after: () => void = () => undefined;
   readonly #heap: Planned[] = [];
@@ -83,9 +85,12 @@ export class Events {
       over = await new Promise<boolean>((done, failed) => {
         setImmediate(() => {
           try {
+            Events.running = this;
             done(this.#turn(endUs, isOver));
           } catch (error) {
             failed(error);
+          } finally {
+            Events.running = undefined;
           }
         });
       });

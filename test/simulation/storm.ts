@@ -140,7 +140,9 @@ class Storm {
     this.#scrubsMs = random.pick([2_000, dayMs, dayMs]);
     // They are on the last hosts of clients, which faults cut off as the others.
     const hosts = clientHosts.slice(-2);
-    this.#tables = Tables && new Tables({ region: this.#region, seed, splits, hosts, aimed });
+    this.#tables =
+      Tables &&
+      new Tables({ region: this.#region, seed, splits, hosts, aimed, traffic: this.traffic });
     this.faults = all.filter(({ place }) => only?.includes(place) !== false);
   }
 

@@ -14,6 +14,7 @@ import { splitNowAndThen } from './splits.ts';
 import { askedFor, itemsOf, laterIndex, table, TableName } from './tableCalls.ts';
 import { failed, itemText, partitionModel } from './tableModel.ts';
 import type { Call, Item } from './tableModel.ts';
+import type { TrafficWatch } from './traffic/trafficWatch.ts';
 
 const partitionsAtOnce = 3;
 /**
@@ -43,6 +44,7 @@ export interface TableWorkloadOptions {
   readonly aimed: boolean;
   /** Where endpoints run. */
   readonly hosts: readonly string[];
+  readonly traffic?: Pick<TrafficWatch, 'mayTakeEffect'> | undefined;
 }
 
 interface Partition {
@@ -156,6 +158,8 @@ export class TableWorkload {
     const own = { process, op: call.kind, key: k, value: call, invoke };
     const at = this.history.push({ ...own, status: 'info', return: null }) - 1;
     const { error, json } = await this.endpoints.ask(operation, request);
+    if (error === 'ConditionalCheckFailed' || error === 'ServiceUnavailable')
+      this.#checkNoEffect(call, error);
     const result = error === undefined ? told(json) : failed;
     if (error === undefined || error === 'ConditionalCheckFailed') {
       this.history[at] = { ...own, status: 'ok', result, return: events.nowUs };
@@ -166,6 +170,17 @@ export class TableWorkload {
       this.history[at] = { ...own, status: 'fail', return: events.nowUs };
     else partition.unknown += 1;
     return undefined;
+  }
+
+  /** The history would show such a write only if it is applied, and read before it is overwritten. */
+  #checkNoEffect(call: Call, error: string): void {
+    if (!('item' in call)) return;
+    const { v } = call.item;
+    // A change has its values in the stored form, where the length keeps v1 from matching v12.
+    if (this.#o.traffic?.mayTakeEffect(`s${v.length}:${v}`) === true)
+      this.endpoints.fail(
+        `the write of ${v} is answered by ${error}, but an attempt of it was not rejected`,
+      );
   }
 
   /** Every entry is some item as a write has left it. */

@@ -12,6 +12,7 @@ import type { Request, Response } from '../../../src/services/requests/requestCo
 import { excerpt, isRejection } from './responses.ts';
 
 interface Attempts {
+  readonly payload: string | null;
   /** Sent, and not known by the client to be rejected. */
   live: number;
   isAcknowledged: boolean;
@@ -52,6 +53,12 @@ export class Outcomes {
     return [...this.#open].filter((call) => call.key === key && call.payload === startOf(payload));
   }
 
+  mayTakeEffect(text: string): boolean {
+    return [...this.#tokens.values()].some(
+      ({ live, payload }) => live > 0 && payload?.includes(text) === true,
+    );
+  }
+
   /** Returns the check of the call's outcome. */
   began(key: string, payload: string | null): (outcome: Outcome) => string | undefined {
     const equal = this.#callsOf(key, payload);
@@ -73,10 +80,11 @@ export class Outcomes {
   /** Returns a function to call when the client reads the response. */
   sent({ key, op }: Request): ((response: Response) => void) | undefined {
     if (!('token' in op)) return undefined;
-    const attempts = this.#tokens.get(op.token) ?? { live: 0, isAcknowledged: false };
+    const payload = startOf(op.kind === 'change' ? op.change : op.value);
+    const attempts = this.#tokens.get(op.token) ?? { payload, live: 0, isAcknowledged: false };
     if (!this.#tokens.has(op.token)) {
       this.#tokens.set(op.token, attempts);
-      this.#callsOf(key, op.kind === 'change' ? op.change : op.value)[0]?.tokens.push(attempts);
+      this.#callsOf(key, payload)[0]?.tokens.push(attempts);
     }
     attempts.live += 1;
     return (response) => {

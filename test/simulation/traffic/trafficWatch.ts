@@ -15,6 +15,7 @@ import { readRequest, readResponse } from '../../../src/services/requests/reques
 import type { Request, Response } from '../../../src/services/requests/requestCodec.ts';
 import { keptAs } from '../../../src/services/requests/values.ts';
 import { ByteReader } from '../../../src/world/bytes.ts';
+import { Events } from '../events.ts';
 import type { Tap } from '../network.ts';
 import type { ProcessLife } from '../processLife.ts';
 import type { SimulatedRegion } from '../simulatedRegion.ts';
@@ -86,7 +87,7 @@ export class TrafficWatch {
   readonly end: () => void;
   readonly #region: SimulatedRegion;
   readonly #responses = new Responses();
-  readonly #outcomes = new WeakMap<ProcessLife, Outcomes>();
+  readonly #outcomes = new Map<ProcessLife, Outcomes>();
 
   /** The region must have no clients or running nodes yet. */
   constructor(region: SimulatedRegion) {
@@ -100,6 +101,11 @@ export class TrafficWatch {
       return made;
     };
     this.end = this.#watchReplicas();
+  }
+
+  /** Whether a write that contains the text has an attempt that its client does not know to be rejected. */
+  mayTakeEffect(text: string): boolean {
+    return [...this.#outcomes.values()].some((outcomes) => outcomes.mayTakeEffect(text));
   }
 
   #report(wrong: string | undefined): void {
@@ -189,8 +195,11 @@ export class TrafficWatch {
       this.#report(this.#responses.applied(group, slot, command));
     const endRoundTrips = watchRoundTrips((wrong) => this.#report(wrong));
     const stepTaken = (step: unknown): void => this.#responses.stepTaken(step as StepTaken);
+    const { events } = this.#region;
     Items.prototype.copy = function (this: Items, first, commands) {
-      commands.forEach((command, i) => applied(this.group, first + i, command));
+      // Some drills start another region, whose groups have the same numbers.
+      if ((Events.running ?? events) === events)
+        commands.forEach((command, i) => applied(this.group, first + i, command));
       copy.call(this, first, commands);
     };
     stepsTaken.subscribe(stepTaken);
