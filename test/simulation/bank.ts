@@ -30,6 +30,8 @@ export interface BankOptions {
   readonly nowUs: () => number;
   readonly wait: (us: number) => Promise<unknown>;
   readonly fail: (why: string) => void;
+  /** Clients often retry a transfer while its first request is still running. */
+  readonly isImpatient?: boolean | undefined;
 }
 
 type Items = readonly (BankItem | undefined)[];
@@ -41,6 +43,7 @@ const withoutEffect = ['ServiceUnavailable', 'TransactionCanceled', 'Transaction
 const reasons = ['None', 'ConditionalCheckFailed', 'TransactionConflict'];
 const triesMax = 4;
 const retryUs = 300_000;
+const impatienceUs = 30_000;
 /** Where all is calm, an endpoint whose clock is behind may still have each of its transactions cancelled. */
 const calmTriesMax = 40;
 
@@ -134,9 +137,8 @@ export class Bank {
   }
 
   /** As clients do with a token, also where it is only they who have missed the answer. */
-  async #writeOnce(request: object): Promise<Ending> {
+  async #writeOnce(request: object, known: Status = 'fail'): Promise<Ending> {
     const { random, wait } = this.#o;
-    let known: Status = 'fail';
     for (let tries = 0; tries < triesMax; tries += 1) {
       const { status, json } = await this.#ask('TransactWriteItems', request);
       if (known === 'ok' && 'CancellationReasons' in json)
@@ -159,11 +161,32 @@ export class Bank {
       { Update: booking(to, id, amount) },
     ];
     const appends = [from, to].map((account) => ['append', account, id]);
+    const request = { TransactItems, ClientRequestToken: `${name}-${id}` };
+    if (this.#o.isImpatient === true && random.chance(0.4))
+      return this.#transferImpatiently(request, appends, to);
     return this.#record('accounts', appends, async () =>
       random.chance(0.7)
-        ? this.#writeOnce({ TransactItems, ClientRequestToken: `${name}-${id}` })
+        ? this.#writeOnce(request)
         : { status: (await this.#ask('TransactWriteItems', { TransactItems })).status },
     );
+  }
+
+  /** The read that follows at once shows whether an acknowledgement came too early. */
+  async #transferImpatiently(
+    request: object,
+    appends: readonly unknown[],
+    to: string,
+  ): Promise<boolean> {
+    const { random, wait } = this.#o;
+    let first: Promise<unknown> | undefined;
+    const isDone = await this.#record('accounts', appends, async () => {
+      first = this.#ask('TransactWriteItems', request);
+      await wait(random.around(impatienceUs));
+      return this.#writeOnce(request, 'info');
+    });
+    await this.#get(to);
+    await first;
+    return isDone;
   }
 
   #anyRename(): Rename {
@@ -206,8 +229,7 @@ export class Bank {
     });
   }
 
-  async #get(): Promise<void> {
-    const account = this.#o.random.pick(this.#accounts);
+  async #get(account = this.#o.random.pick(this.#accounts)): Promise<void> {
     await this.#record('accounts', [['r', account, null]], async () => {
       const { status, json } = await this.#ask('GetItem', {
         ...itemAt(account),

@@ -57,6 +57,7 @@ export class BankWorkload {
       nowUs: () => o.region.events.nowUs,
       wait: (us) => endpoints.wait(us),
       fail: (why) => endpoints.fail(why),
+      isImpatient: o.isImpatient,
     });
   }
 

@@ -142,7 +142,15 @@ class Storm {
     const hosts = clientHosts.slice(-2);
     this.#tables =
       Tables &&
-      new Tables({ region: this.#region, seed, splits, hosts, aimed, traffic: this.traffic });
+      new Tables({
+        region: this.#region,
+        seed,
+        splits,
+        hosts,
+        aimed,
+        traffic: this.traffic,
+        isImpatient: this.#isBrief,
+      });
     this.faults = all.filter(({ place }) => only?.includes(place) !== false);
   }
 

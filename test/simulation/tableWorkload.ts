@@ -44,6 +44,8 @@ export interface TableWorkloadOptions {
   readonly aimed: boolean;
   /** Where endpoints run. */
   readonly hosts: readonly string[];
+  /** See `BankOptions`. */
+  readonly isImpatient?: boolean;
   readonly traffic?: Pick<TrafficWatch, 'mayTakeEffect'> | undefined;
 }
 
