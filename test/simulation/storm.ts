@@ -52,6 +52,8 @@ const doneUs = 120_000_000;
 const scrubUs = 1_500_000;
 /** So many times it is looked whether replicas have come to rest. */
 const movesMax = 5;
+/** Ambushes cause many retries. With so few tokens remembered, some arrive after theirs is evicted. */
+const ambushTokens = 20;
 
 function workloadOf({ transactions, tables, bulk }: StormOptions) {
   if (transactions === true) return BankWorkload;
@@ -62,7 +64,7 @@ function workloadOf({ transactions, tables, bulk }: StormOptions) {
 function timesOf(random: SeededRandom, o: StormOptions, layout: Layout | undefined): RegionTimes {
   const times = o.ambush ? drawBriskTimes(random) : drawTimes(random, layout && directedLeaseMs);
   if (o.briefUs === undefined && layout === undefined) return times;
-  const limits = limitsOf(random);
+  const limits = { ...limitsOf(random), ...(o.ambush && { tokens: ambushTokens }) };
   if (layout === undefined) return { ...times, limits };
   // The models truncate single slots, and do so at once.
   const eager = { cutSlots: 1, archiveBytes: 1, floorMs: 100, commitMs: 50 };
