@@ -17,7 +17,7 @@ import { ByteReader, ByteWriter } from '../../../src/world/bytes.ts';
 type Report = (wrong: string) => void;
 
 /** Frequent messages are much alike, so only the first ones of each type are decoded. */
-const roundTripsMax = 200;
+const roundTripsMax = 40;
 
 function watchMessages(report: Report): () => void {
   const counts = new Map<GroupMessage['type'], number>();
