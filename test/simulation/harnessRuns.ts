@@ -68,10 +68,11 @@ const variants: readonly Variant[] = [
 const unjudgedMax = 0.02;
 
 async function run(options: StormOptions): Promise<HarnessRun> {
-  const { failure, deviation, held, history, happened, leaders, changes, traffic } = await storm({
-    ...options,
-    held: true,
-  });
+  const { failure, deviation, held, history, happened, leaders, changes, traffic, checks } =
+    await storm({
+      ...options,
+      held: true,
+    });
   const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
   const taken = (action: string): number => held[0]?.actions?.get(action) ?? 0;
   const counts = {
@@ -86,6 +87,7 @@ async function run(options: StormOptions): Promise<HarnessRun> {
     truncations: taken('Truncate'),
     'replica copies': taken('Copy'),
     'large batches': taken(largeBatch),
+    ...checks,
   };
   const isUnjudged = counts['steps not judged'] > unjudgedMax * counts['steps judged'];
   const unjudged = isUnjudged ? 'too many steps exceed the names that the specs have' : undefined;

@@ -15,6 +15,7 @@ import { directedLeaseMs, layoutOf } from './directed/layout.ts';
 import type { Layout } from './directed/layout.ts';
 import { constantsOf } from './directed/specValues.ts';
 import { disasterStorm } from './disasters/disasters.ts';
+import { stallItemStores } from './diskFaults.ts';
 import { closeCalls } from './drills/closeCalls.ts';
 import { drill } from './drills/drills.ts';
 import { afterAmbushes, clientHosts, deeds, drawFaults } from './faults.ts';
@@ -32,6 +33,7 @@ import { readyUs, whyUnready } from './readiness.ts';
 import { sayStates } from './sayStates.ts';
 import { Scrubs } from './scrubs.ts';
 import { splitNowAndThen } from './splits.ts';
+import { StorageWatch } from './storage/storageWatch.ts';
 import type { StormOptions, StormResult } from './stormOptions.ts';
 import { TableWorkload } from './tableWorkload.ts';
 import { TrafficWatch } from './traffic/trafficWatch.ts';
@@ -64,7 +66,9 @@ function workloadOf({ transactions, tables, bulk }: StormOptions) {
 function timesOf(random: SeededRandom, o: StormOptions, layout: Layout | undefined): RegionTimes {
   const times = o.ambush ? drawBriskTimes(random) : drawTimes(random, layout && directedLeaseMs);
   if (o.briefUs === undefined && layout === undefined) return times;
-  const limits = { ...limitsOf(random), ...(o.ambush && { tokens: ambushTokens }) };
+  // Every join of more than one or a few entries is then logged in parts.
+  const recordBytes = o.seed % 2 === 0 ? 1 : 500;
+  const limits = { ...limitsOf(random), recordBytes, ...(o.ambush && { tokens: ambushTokens }) };
   if (layout === undefined) return { ...times, limits };
   // The models truncate single slots, and do so at once.
   const eager = { cutSlots: 1, archiveBytes: 1, floorMs: 100, commitMs: 50 };
@@ -87,6 +91,7 @@ class Storm {
 
   readonly #director: Director | undefined;
   readonly #isBrief: boolean;
+  readonly #storage: StorageWatch | undefined;
 
   constructor(o: StormOptions, held: readonly HeldSteps[], layout: Layout | undefined) {
     const { seed, only, clients = clientsCount, splits = false, aimed = false, flew } = o;
@@ -101,6 +106,8 @@ class Storm {
     this.#region = region;
     this.#isBrief = o.briefUs !== undefined;
     if (o.held === true) this.traffic = new TrafficWatch(region);
+    if (o.held === true) this.#storage = new StorageWatch(region, seed);
+    if (this.#isBrief && layout === undefined) stallItemStores(region);
     o.prepare?.(region);
     const { behaviour } = o;
     const until = this.#until.bind(this);
@@ -177,6 +184,7 @@ class Storm {
           this.#tables?.endpoints.wrong ??
           this.#held.find(({ wrong }) => wrong !== undefined)?.wrong ??
           watch.look() ??
+          this.#storage?.look() ??
           this.traffic?.wrong,
       );
     try {
@@ -185,6 +193,8 @@ class Storm {
       unhandled(error);
     } finally {
       region.end();
+      // Both wrap the same method, so they end in the reverse order of their creation.
+      this.#storage?.end();
       this.traffic?.end();
       process.off('unhandledRejection', unhandled);
     }
@@ -194,8 +204,9 @@ class Storm {
     const { digest, count } = events;
     const [failure, failedUs, happened] = [this.#failure, this.#failedUs, this.#happened];
     const { said } = region;
+    const checks = this.#storage?.counts;
     const splits = region.controls.reduce((sum, control) => sum + control.splits, 0);
-    const told = { digest, simulatedMs, events: count, happened, history, said };
+    const told = { digest, simulatedMs, events: count, happened, history, said, checks };
     const seen = { ...told, splits, ...watch.seen, deviation: this.#director?.deviation };
     return { failure, failedUs, ...seen, servedMs: this.#servedMs, readyMs: this.#readyMs };
   }

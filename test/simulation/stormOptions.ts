@@ -70,6 +70,8 @@ export interface StormResult {
   readonly held: HeldSteps['counts'];
   /** What the checks of the traffic covered, if steps were checked too. */
   readonly traffic?: TrafficWatch['counts'] | undefined;
+  /** How often each check of storage/storageWatch.ts was made. */
+  readonly checks?: Readonly<Record<string, number>> | undefined;
   /** The first step of the behaviour that the nodes did not take. */
   readonly deviation?: Deviation | undefined;
   readonly history: readonly Operation[];

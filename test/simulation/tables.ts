@@ -120,7 +120,7 @@ export class Tables {
     await level.batch(all);
     this.#level = level;
     const write = async (what: Change, { sync = false }: Synced = {}): Promise<void> => {
-      await life.wait(1 + random.around(state.times.cachedUs));
+      await life.wait(1 + random.around(state.times.cachedUs) + state.itemStallUs());
       state.begin(true);
       if (life.ended) await life.wait(1);
       if ('gte' in what) await level.clear(what);

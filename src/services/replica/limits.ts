@@ -13,6 +13,8 @@ export interface Limits {
   readonly noteMs: number;
   /** Of a file of the log. */
   readonly segmentBytes: number;
+  /** Entries that a replica takes over at once are logged in records of at most this size. */
+  readonly recordBytes?: number;
   /** So much of a group is archived at once, without waiting for more. */
   readonly archiveBytes: number;
   /** Between two looks at how far a group's log is needed. */

@@ -20,6 +20,7 @@ interface ReplicaRecordsOptions {
   readonly tokens: Tokens;
   /** What a replica that waits has copied, after what it took up. */
   readonly copied: () => readonly Command[];
+  readonly recordBytes: number | undefined;
 }
 
 export type Records = readonly GroupRecord[];
@@ -52,7 +53,7 @@ export class ReplicaRecords {
     const had = image(before);
     const entered = before.epoch === 0 && after.epoch > 0;
     const log = entered ? CommandLog.of(this.#o.copied(), before.commit) : before.log;
-    return recordsOf({ ...had, log }, image(after), before.commit);
+    return recordsOf({ ...had, log }, image(after), before.commit, this.#o.recordBytes);
   }
 
   entries(records: Records): readonly LogEntry[] {
