@@ -4,6 +4,7 @@
  */
 import { ClassicLevel } from 'classic-level';
 import { MemoryLevel } from 'memory-level';
+import { realDisk } from '../../world/disk.ts';
 import type { Disk } from '../../world/disk.ts';
 import { hasPrefix, prefixBytes, writePrefix } from '../fileFormat.ts';
 import type { FileKind } from '../fileFormat.ts';
@@ -68,9 +69,21 @@ export async function isBegun(disk: Disk): Promise<boolean> {
   );
 }
 
+/** Without `CURRENT`, LevelDB would create a new database and delete the files of the old one. */
+async function refuseWithoutCurrent(folder: string): Promise<void> {
+  const names = await realDisk(folder)
+    .then((store) => store.list())
+    .catch((error: Error) => Promise.reject(openingFailure(folder, error)));
+  if (names.includes('CURRENT') || !names.some((name) => /\.(ldb|log)$/.test(name))) return;
+  throw new ItemsDamaged(
+    `the item store in ${folder} is damaged: CURRENT is missing. Wipe it, and let it rebuild from its peers.`,
+  );
+}
+
 /** `folder` is the store's own; its format stands in a file on `disk`, beside it. */
 export async function diskEngine(disk: Disk, folder: string): Promise<Engine> {
   const begun = await isBegun(disk);
+  await refuseWithoutCurrent(folder);
   const level = new ClassicLevel<Buffer, Buffer>(folder, { ...encodings, ...tuning });
   try {
     await level.open();

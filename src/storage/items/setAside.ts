@@ -14,7 +14,6 @@ import { asDamage, decodeFacts, groupsFrom, groupsUntil, ItemsDamaged } from './
 import { diskEngine, formatName, isBegun } from './itemEngine.ts';
 import type { Engine } from './itemStore.ts';
 import { countStart, isUnusable } from './suddenEnds.ts';
-import type { Start } from './suddenEnds.ts';
 import { damagedTables } from './tableCheck.ts';
 
 /** Stands in a node's folder whose item store takes no writes any more: see `openItems`. */
@@ -36,9 +35,17 @@ export async function markDamaged(disk: Disk): Promise<void> {
 export async function openItems(disk: Disk, folder: string, clock: Clock): Promise<Engine> {
   // What is refused is not touched.
   await isBegun(disk).catch(damagedOnly);
+  const isMarked = (await disk.list()).includes(markName);
+  // Before `countStart`, whose timer a large store would use up, and before `isUnusable`, which
+  // rewrites the tables with new checksums.
+  const tables = await checkTables(folder).catch((error: unknown) => {
+    // A marked store is set aside anyway, and is read only for the report.
+    if (isMarked) return { damaged: [], isAccepted: false };
+    throw error;
+  });
   const start = await countStart(disk, clock);
   try {
-    const engine = await opened(disk, folder, start);
+    const engine = await opened(disk, folder, { ...tables, isMarked, isSuspect: start.isSuspect });
     const close = engine.close.bind(engine);
     return Object.assign(engine, { close: () => close().finally(start.ended) });
   } catch (error) {
@@ -51,10 +58,19 @@ function damagedOnly(error: unknown): void {
   if (!(error instanceof ItemsDamaged)) throw error;
 }
 
-async function opened(disk: Disk, folder: string, { isSuspect }: Start): Promise<Engine> {
-  const isMarked = (await disk.list()).includes(markName);
-  // First, because `isUnusable` rewrites the tables with new checksums.
-  const { damaged, isAccepted } = await checkTables(folder);
+interface TableCheck {
+  readonly damaged: readonly string[];
+  /** No table is damaged, except those that an operator has accepted. */
+  readonly isAccepted: boolean;
+}
+
+interface Findings extends TableCheck {
+  readonly isMarked: boolean;
+  readonly isSuspect: boolean;
+}
+
+async function opened(disk: Disk, folder: string, findings: Findings): Promise<Engine> {
+  const { damaged, isAccepted, isMarked, isSuspect } = findings;
   if (isMarked || !isAccepted || (isSuspect && (await isUnusable(folder))))
     await setAside(disk, folder, damaged);
   if (isMarked) await disk.remove(markName);
@@ -65,9 +81,7 @@ async function opened(disk: Disk, folder: string, { isSuspect }: Start): Promise
   });
 }
 
-async function checkTables(
-  folder: string,
-): Promise<{ readonly damaged: readonly string[]; readonly isAccepted: boolean }> {
+async function checkTables(folder: string): Promise<TableCheck> {
   const store = await realDisk(folder);
   const damaged = await damagedTables(store);
   const reported = (await readWhole(store, reportName))?.toString().split('\n') ?? [];

@@ -25,6 +25,11 @@ const tableMagic = 0xdb47_7524_8b80_fb57n;
 const trailerBytes = 5;
 const snappyType = 1;
 
+/** An I/O error may be transient, and a store that is set aside costs a rebuild. */
+const readAttemptsMax = 3;
+
+type Reader = (name: string) => Promise<Buffer | undefined>;
+
 /** Throws a `RangeError` where the bytes end too early. */
 class Cursor {
   readonly #bytes: Buffer;
@@ -83,10 +88,10 @@ function* recordsOf(manifest: Buffer): Generator<Buffer> {
 }
 
 /** The names of the tables in use. A crash can leave others behind, unfinished or unsynced. */
-async function liveTables(store: Disk): Promise<ReadonlySet<string>> {
-  const current = (await readWhole(store, 'CURRENT'))?.toString() ?? '';
+async function liveTables(read: Reader): Promise<ReadonlySet<string>> {
+  const current = (await read('CURRENT'))?.toString() ?? '';
   const name = /^(MANIFEST-\d+)\n$/.exec(current)?.[1];
-  const manifest = name === undefined ? undefined : await readWhole(store, name);
+  const manifest = name === undefined ? undefined : await read(name);
   const live = new Set<string>();
   const tableName = (number: number): string => `${String(number).padStart(6, '0')}.ldb`;
   for (const record of manifest === undefined ? [] : recordsOf(manifest)) {
@@ -178,17 +183,32 @@ function isTableIntact(table: Buffer): boolean {
   }
 }
 
-async function* tablesOf(store: Disk): AsyncGenerator<readonly [string, Buffer | undefined]> {
-  for (const name of await liveTables(store)) yield [name, await readWhole(store, name)];
+async function* tablesOf(read: Reader): AsyncGenerator<readonly [string, Buffer | undefined]> {
+  for (const name of await liveTables(read)) yield [name, await read(name)];
 }
 
 /**
- * Reads every table of a closed store and returns the names of the damaged ones. Missing files and a
- * damaged manifest are left to LevelDB, which refuses to open such a store.
+ * Reads every table of a closed store and returns the names of the damaged ones, and of any file that
+ * keeps failing with EIO. Other errors, such as EMFILE, say nothing about the store and are thrown.
+ * Missing files and a damaged manifest are left to `diskEngine`, which refuses to open such a store.
  */
 export async function damagedTables(store: Disk): Promise<readonly string[]> {
   const damaged: string[] = [];
-  for await (const [name, table] of readAhead(tablesOf(store))) {
+  const read: Reader = async (name) => {
+    for (let attempt = 0; attempt < readAttemptsMax; attempt += 1) {
+      try {
+        return await readWhole(store, name);
+      } catch (cause) {
+        const { code, message } = cause as NodeJS.ErrnoException;
+        if (code === 'EIO') continue;
+        const error = new Error(`cannot read ${name} in the item store: ${message}`, { cause });
+        throw Object.assign(error, { code });
+      }
+    }
+    damaged.push(name);
+    return undefined;
+  };
+  for await (const [name, table] of readAhead(tablesOf(read))) {
     if (table !== undefined && !isTableIntact(table)) damaged.push(name);
   }
   return damaged;

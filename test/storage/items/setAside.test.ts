@@ -1,8 +1,9 @@
 /** Item stores that are damaged as a whole are set aside, and no others are. */
-import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, open, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import type { FileHandle } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { diskEngine } from '../../../src/storage/items/itemEngine.ts';
 import { ItemStore } from '../../../src/storage/items/itemStore.ts';
 import { dropAsides, markDamaged, openItems } from '../../../src/storage/items/setAside.ts';
@@ -91,6 +92,79 @@ describe('an item store', () => {
     await damage();
     await (await openItems(disk, folder, clock)).close();
     expect(await kept()).toEqual(['items', 'items-format', 'items.aside-1']);
+  });
+});
+
+describe('an item store without CURRENT', () => {
+  it.each(['.ldb', '.log'])(
+    'is set aside with its %s files, also when moved back',
+    async (kind) => {
+      const names = (await readdir(folder)).filter((name) => name.endsWith(kind));
+      for (const name of await readdir(folder))
+        if (!names.includes(name)) await rm(join(folder, name));
+      for (let start = 0; start < 2; start += 1) {
+        await (await openItems(disk, folder, clock)).close();
+        expect(await readdir(join(root, 'items.aside-1'))).toEqual(names);
+        await rm(folder, { recursive: true });
+        await disk.rename('items.aside-1', 'items');
+      }
+    },
+  );
+});
+
+describe('an item store with a file that cannot be read', () => {
+  afterEach(() => void vi.restoreAllMocks());
+
+  /** Fails the next `count` reads of the first file that matches, and returns its name. */
+  async function failReads(code: string, count: number, pattern = /\.ldb$/): Promise<string> {
+    const name = (await readdir(folder)).find((each) => pattern.test(each))!;
+    const handle = await open(join(folder, name));
+    const { ino } = await handle.stat();
+    await handle.close();
+    type Read = (this: FileHandle, ...args: unknown[]) => Promise<unknown>;
+    const prototype = Object.getPrototypeOf(handle) as { read: Read };
+    const { read } = prototype;
+    let left = count;
+    vi.spyOn(prototype, 'read').mockImplementation(async function (this: FileHandle, ...args) {
+      if ((await this.stat()).ino === ino && left-- > 0)
+        throw Object.assign(new Error(code), { code });
+      return read.apply(this, args);
+    });
+    return name;
+  }
+
+  it('is opened if an I/O error is transient', async () => {
+    await failReads('EIO', 2);
+    await (await openItems(disk, folder, clock)).close();
+    expect(await kept()).toEqual(['items', 'items-format']);
+  });
+
+  it.each([/\.ldb$/, /^MANIFEST/, /^CURRENT/])(
+    'is set aside if EIO persists in %s',
+    async (file) => {
+      const name = await failReads('EIO', Infinity, file);
+      await (await openItems(disk, folder, clock)).close();
+      expect(await readFile(join(root, 'items.aside-1', 'damaged-tables'), 'utf8')).toBe(
+        `${name}\n`,
+      );
+    },
+  );
+
+  it.each(['EMFILE', 'ENOMEM', 'EACCES'])('is refused on %s, unless it is marked', async (code) => {
+    const name = await failReads(code, Infinity);
+    const message = `cannot read ${name} in the item store: ${code}`;
+    await expect(openItems(disk, folder, clock)).rejects.toMatchObject({ code, message });
+    expect(await kept()).toEqual(['items', 'items-format']);
+    await markDamaged(disk);
+    await (await openItems(disk, folder, clock)).close();
+    expect(await kept()).toEqual(['items', 'items-format', 'items.aside-1']);
+  });
+
+  it('does not start the timer of a start while its tables are being checked', async () => {
+    await failReads('ENOMEM', 1);
+    const after = vi.fn(clock.after);
+    await expect(openItems(disk, folder, { ...clock, after })).rejects.toThrow('ENOMEM');
+    expect(after).not.toHaveBeenCalled();
   });
 });
 
