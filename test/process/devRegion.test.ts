@@ -1,13 +1,13 @@
 /** In which order a local region ends its roles. They are stand-ins that end when told, and time stands still. */
 import type { ChildProcess } from 'node:child_process';
 import { EventEmitter } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import pino from 'pino';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { regionFile } from '../../src/services/local/devLayout.ts';
+import { devLayout, regionFile } from '../../src/services/local/devLayout.ts';
 import { startDevRegion } from '../../src/services/local/devRegion.ts';
 import { freePorts } from '../../src/services/local/freePorts.ts';
 import type { RegionConfig } from '../../src/services/region/regionConfig.ts';
@@ -78,4 +78,29 @@ it('starts no role anew that has ended just before the endpoint drains, or meanw
   expect(warn.mock.calls).toMatchObject([[{ role: 'n1' }, 'process exited; restarting it']]);
   end('endpoint');
   await closed;
+});
+
+it('waits longer for a region whose nodes have large item stores', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'triad-dev-region-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const [controlPort = 0] = await freePorts(1, host);
+  const layout = { folder, groups: 1, inMemory: false, controlPort };
+  for (const { id } of (await devLayout(layout)).region.nodes.slice(0, 2)) {
+    const table = join(folder, id, 'items', '000005.ldb');
+    mkdirSync(join(table, '..'), { recursive: true });
+    writeFileSync(table, '');
+    // A sparse file takes no space.
+    truncateSync(table, 1e9);
+  }
+  const launch = (): ChildProcess => {
+    const child = new EventEmitter();
+    return Object.assign(child, { kill: () => child.emit('exit', 0, null) }) as ChildProcess;
+  };
+  let nowMs = 0;
+  const now = vi.spyOn(performance, 'now').mockImplementation(() => (nowMs += 1_000));
+  onTestFinished(() => now.mockRestore());
+  const logger = pino({ level: 'silent' });
+  const starting = startDevRegion({ ...layout, logger, launch, program: ['unused'] });
+  await expect(starting).rejects.toThrow('was not ready within 100000 ms');
+  expect(nowMs).toBeGreaterThan(100_000);
 });

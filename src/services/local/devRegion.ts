@@ -4,6 +4,7 @@
  */
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
+import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Logger } from 'pino';
 import { regionFile } from './devLayout.ts';
@@ -63,6 +64,8 @@ const restartMs = 500;
 const restartMsMax = 10_000;
 /** On a machine with much else to do five programs take long to start; one that ends is told at once. */
 const readyMs = 60_000;
+/** A node verifies its item store before it answers. An idle machine needs about 2 s per GB. */
+const readyMsPerGB = 20_000;
 const pollMs = 20;
 const endMs = 5_000;
 
@@ -168,6 +171,7 @@ async function startRoles(o: DevRegionOptions, taken: Taken): Promise<DevRegion>
     '--config',
     o.configOf?.(role, region) ?? regionFile(o.folder),
   ];
+  const limitMs = await startupLimitMs(o.folder, region);
   const roles = new Map<string, Role>();
   // In memory every region is a new one. A node that dies before all have begun has lost nothing.
   let begins = fresh || region.inMemory;
@@ -200,7 +204,7 @@ async function startRoles(o: DevRegionOptions, taken: Taken): Promise<DevRegion>
   const over = new AbortController();
   try {
     const keys = operatorKeys(region, regionFile(o.folder));
-    const until = { keys, over: over.signal };
+    const until = { keys, over: over.signal, limitMs };
     const nodes = [...region.nodes, ...instances].map(({ id, http }) => ready(id, http, until));
     const endpoint = door && ready('endpoint', door, { ...until, keys: undefined });
     const all = Promise.all([...nodes, ready('control', region.control, until), endpoint]);
@@ -253,19 +257,33 @@ function hindered(roles: ReadonlyMap<string, Role>, signal?: AbortSignal): Promi
   });
 }
 
+/** The nodes share one machine, so each may have to wait for the stores of all. */
+async function startupLimitMs(folder: string, { nodes }: RegionConfig): Promise<number> {
+  let bytes = 0;
+  for (const { id } of nodes) {
+    const store = join(folder, id, 'items');
+    // A store may not exist yet, and its node reports any other error.
+    for (const name of await readdir(store).catch(() => []))
+      bytes += (await stat(join(store, name)).catch(() => undefined))?.size ?? 0;
+  }
+  return readyMs + Math.round((readyMsPerGB * bytes) / 1e9);
+}
+
+interface Wait {
+  readonly keys: KeyRing | undefined;
+  readonly over: AbortSignal;
+  readonly limitMs: number;
+}
+
 /** Waits until a role answers at its side door: a node's id, or `control`; or nobody waits any more. */
-async function ready(
-  role: string,
-  door: Address,
-  { keys, over }: { readonly keys: KeyRing | undefined; readonly over: AbortSignal },
-): Promise<void> {
-  const endAt = performance.now() + readyMs;
+async function ready(role: string, door: Address, { keys, over, limitMs }: Wait): Promise<void> {
+  const endAt = performance.now() + limitMs;
   while (!over.aborted) {
     const page = (await fetchPage(door, '/health', { keys }).catch(() => undefined)) as
       { readonly node?: string } | undefined;
     // One that is not well is up all the same: it serves what it can.
     if (page !== undefined && (page.node ?? 'control') === role) return;
-    if (performance.now() > endAt) throw new Error(`${role} was not ready within ${readyMs} ms`);
+    if (performance.now() > endAt) throw new Error(`${role} was not ready within ${limitMs} ms`);
     await new Promise((done) => setTimeout(done, pollMs));
   }
 }
