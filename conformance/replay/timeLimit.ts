@@ -56,12 +56,13 @@ export class ThreadGuard<B extends CodeBinding> {
     if (activity === undefined) return work();
     const watch = { timeoutMs: leftMs + graceMs, activities: activitiesOf(this.binding), activity };
     return withWatchdog(work, watch).catch((error: unknown) => {
-      throw error instanceof TimeLimitError ? this.#blocked() : error;
+      throw error instanceof TimeLimitError ? this.#blocked(error.interrupted) : error;
     });
   }
 
-  #blocked(): TimeLimitError {
-    const activity = activitiesOf(this.binding)[this.#cells![0]!]!;
+  /** After an interruption the run calls `stop`, so the cells no longer name the blocked function. */
+  #blocked(interrupted?: string): TimeLimitError {
+    const activity = interrupted ?? activitiesOf(this.binding)[this.#cells![0]!]!;
     return new TimeLimitError(blockedReason(this.timeoutMs, activity));
   }
 }

@@ -3,6 +3,7 @@
  * or a binding that exists only in memory. A timer cannot fire while that code loops, so a second
  * thread interrupts it. Code that can be loaded from a file runs in a worker instead, which is safer.
  */
+import { writeSync } from 'node:fs';
 import { clearTimeout, setImmediate, setTimeout } from 'node:timers';
 import { isMainThread, Worker } from 'node:worker_threads';
 
@@ -11,6 +12,8 @@ const real = { clearTimeout, setImmediate, setTimeout };
 
 export class TimeLimitError extends Error {
   override readonly name = 'TimeLimitError';
+  /** What the code was doing when the watchdog first interrupted it, if it did. */
+  declare readonly interrupted?: string;
 }
 
 /** The longest delay that `setTimeout` accepts. */
@@ -24,6 +27,26 @@ interface Watch {
 }
 
 /**
+ * Runs in the blocked thread just before the interruption, which skips Node's own `finally` blocks.
+ * A timer whose callback never returns stays in Node's count of referenced timers, and later timers
+ * then fail to keep the process alive, so it is closed. With async hooks, which a deterministic
+ * binding enables, Node aborts on a context left open, so the stack of contexts is cleared.
+ */
+const cleanupSource = `{
+  const { noDeprecation } = process;
+  process.noDeprecation = true;
+  try {
+    const hooks = process.binding('async_wrap');
+    for (const resource of hooks.execution_async_resources ?? []) {
+      if (resource?.constructor?.name === 'Timeout') resource.close();
+    }
+    hooks.clearAsyncIdStack();
+  } finally {
+    process.noDeprecation = noDeprecation;
+  }
+}`;
+
+/**
  * The watched thread clears `armed` as soon as it reaches its event loop after the limit. Only the
  * main thread can be interrupted, and Node may abort if it was inside a timer's callback, so the
  * diagnosis is printed first. A process with a debugger may be at a breakpoint, and is left alone.
@@ -34,17 +57,18 @@ function interrupt() {
   if (!isMainThread || !process.features.inspector) return process.kill(process.pid, 'SIGKILL');
   const session = new (require('node:inspector').Session)();
   session.connectToMainThread();
-  // With async hooks, which a deterministic binding enables, Node aborts on a context left open.
-  const expression = 'process.binding("async_wrap").clearAsyncIdStack()';
-  session.post('Runtime.evaluate', { expression, silent: true });
+  session.post('Runtime.evaluate', { expression: ${JSON.stringify(cleanupSource)}, silent: true });
   session.post('Runtime.terminateExecution', () => session.disconnect());
 }
-parentPort.on('message', ({ timeoutMs, activities, activity, armed }) => {
+parentPort.on('message', ({ timeoutMs, activities, activity, armed, interrupted }) => {
   let checks = 0;
   const check = () => {
     if (Atomics.load(armed, 0) === 0) return;
-    const doing = activities[activity?.[0] ?? 0];
-    if (checks === 1) require('node:fs').writeSync(2, 'bisim: interrupting blocked code (' + doing + ')\\n');
+    if (checks === 1) {
+      const index = activity?.[0] ?? 0;
+      Atomics.store(interrupted, 0, index);
+      require('node:fs').writeSync(2, 'bisim: interrupting blocked code (' + activities[index] + ')\\n');
+    }
     if (checks++ > 0) interrupt();
     setTimeout(check, 1000);
   };
@@ -52,6 +76,20 @@ parentPort.on('message', ({ timeoutMs, activities, activity, armed }) => {
 });`;
 
 let watchdog: Worker | undefined;
+
+/**
+ * The cleanup relies on Node's internals. If it fails, the event loop ends although a timer counts as
+ * pending, and the caller's script may be unfinished, so the process must not report success.
+ */
+function failIfTimersWereLost(): void {
+  if (!process.getActiveResourcesInfo().includes('Timeout')) return;
+  process.off('beforeExit', failIfTimersWereLost);
+  writeSync(
+    2,
+    'bisim: the process may be ending early, because an interruption broke its timers\n',
+  );
+  if (Number(process.exitCode ?? 0) === 0) process.exitCode = 1;
+}
 
 async function hasDebugger(): Promise<boolean> {
   return process.features.inspector && (await import('node:inspector')).url() !== undefined;
@@ -62,14 +100,17 @@ export async function withWatchdog<T>(work: () => Promise<T>, watch: Watch): Pro
   if (await hasDebugger()) return work();
   const timeoutMs = Math.min(watch.timeoutMs, timerMsMax);
   const armed = new Int32Array(new SharedArrayBuffer(4)).fill(1);
+  // An index into `activities`, once the code has been interrupted.
+  const interrupted = new Int32Array(new SharedArrayBuffer(4)).fill(-1);
   watchdog ??= new Worker(watchdogSource, { eval: true, execArgv: [], workerData: isMainThread });
   watchdog.unref();
-  watchdog.postMessage({ ...watch, timeoutMs, armed });
+  watchdog.postMessage({ ...watch, timeoutMs, armed, interrupted });
   let timer: NodeJS.Timeout | undefined;
   const expired = new Promise<never>((_resolve, reject) => {
     timer = real.setTimeout(() => {
       Atomics.store(armed, 0, 0);
-      reject(new TimeLimitError(`the time limit of ${timeoutMs / 1000} s was exceeded`));
+      const error = new TimeLimitError(`the time limit of ${timeoutMs / 1000} s was exceeded`);
+      reject(Object.assign(error, { interrupted: watch.activities[Atomics.load(interrupted, 0)] }));
     }, timeoutMs);
   });
   try {
@@ -78,5 +119,9 @@ export async function withWatchdog<T>(work: () => Promise<T>, watch: Watch): Pro
   } finally {
     Atomics.store(armed, 0, 0);
     real.clearTimeout(timer);
+    if (Atomics.load(interrupted, 0) >= 0)
+      process
+        .off('beforeExit', failIfTimersWereLost)
+        .prependListener('beforeExit', failIfTimersWereLost);
   }
 }

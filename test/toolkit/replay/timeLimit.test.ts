@@ -72,6 +72,59 @@ describe('code that blocks the calling thread', () => {
   });
 });
 
+describe('a script whose binding loops in the callback of a timer', () => {
+  beforeAll(refuseOldBuild);
+
+  const run = (loop: string, prelude = ''): ReturnType<typeof ended> => {
+    // Without top-level await, because Node reports an unfinished one by itself.
+    const source = `import * as bisim from '${library.href}';
+      import { AsyncResource } from 'node:async_hooks';
+      ${prelude}
+      const values = new bisim.ValueTable();
+      const ints = (...all) => Int32Array.from(all);
+      const graph = {
+        variables: ['x'], values, labels: [{ action: 'Inc', args: [] }],
+        nodeCount: 2, edgeCount: 1, rawEdgeCount: 1,
+        states: ints(values.intern(0), values.intern(1)), initial: ints(0),
+        edgeOffset: ints(0, 1, 1), edgeTarget: ints(1), edgeLabel: ints(0),
+      };
+      const spin = () => { for (;;); };
+      const binding = {
+        name: 'b', spec: 'S.tla', start: () => ({ x: 0 }), observe: (s) => s, stop() {},
+        actions: { Inc: () => new Promise(() => ${loop}) },
+      };
+      const paths = [{ start: 0, edges: ints(0) }];
+      const options = { constants: {}, parameterNames: { Inc: [] }, offers: false, timeoutMs: 200, paths };
+      bisim.replayRunning(graph, binding, options).then(async ({ reason }) => {
+        console.log(reason);
+        await new Promise((resolve) => setTimeout(resolve, 100));
+        await new Promise((resolve) => setTimeout(resolve, 100));
+        console.log('finished');
+      });`;
+    const args = ['--input-type=module', '--eval', source];
+    return ended(spawn(process.execPath, args, { timeout: 60_000, killSignal: 'SIGKILL' }));
+  };
+
+  it.concurrent.each([
+    'setTimeout(spin, 5)',
+    'setInterval(spin, 5)',
+    "setTimeout(() => new AsyncResource('inner').runInAsyncScope(spin), 5)",
+  ])('continues after %s, with one diagnosis and no warning', async (loop) => {
+    const { stdout, stderr, exitCode } = await run(loop);
+    expect(stdout).toMatch(/\(last started: Inc\)\nfinished\n$/);
+    expect(stderr).toBe('bisim: interrupting blocked code (last started: Inc)\n');
+    expect(exitCode).toBe(0);
+  });
+
+  it.concurrent('fails if its timers cannot be repaired', async () => {
+    const withoutResources = `const hooks = process.binding('async_wrap');
+      process.binding = () => ({ clearAsyncIdStack: () => hooks.clearAsyncIdStack() });`;
+    const { stderr, exitCode } = await run('setTimeout(spin, 5)', withoutResources);
+    expect(stderr).toContain('an interruption broke its timers');
+    expect(exitCode).toBe(1);
+  });
+});
+
 describe('code that is only slow', () => {
   const graph = votingGraph();
   const options = { constants: {}, parameterNames, boundedLeaves: false, seed: 1, timeoutMs: 20 };
