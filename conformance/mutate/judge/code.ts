@@ -12,9 +12,14 @@ import { UsageError } from '../../sources/usageError.ts';
 import type { CodeJob, CodeResult, CodeStage, CodeTarget } from './codeWorker.ts';
 import { firstLine, killed } from './verdict.ts';
 
-/** A worker decodes the graph and loads the toolkit before its first mutant. */
+/**
+ * The startup timeout. A worker decodes the graph and loads the toolkit before its first mutant.
+ */
 const startMs = 120_000;
-/** A survivor is replayed with its probe, and then beside the original, which doubles every call. */
+/**
+ * Scales the timeout for classifying a survivor, which is replayed with its probe and then side by
+ * side with the original, where every call runs twice.
+ */
 const survivorFactor = 5;
 /** A mutant that takes this many times as long as the original counts as not terminating. */
 const nonTerminatingFactor = 3;
@@ -68,7 +73,10 @@ export class CodeJudge {
     }
   }
 
-  /** Code that reads files it does not import can fail in a copy. Every mutant would then seem killed. */
+  /**
+   * Code that reads files it does not import can fail in a copy. Every mutant would then seem
+   * killed.
+   */
   async assertCopyPasses(job: Omit<CodeJob, 'mutant'>, signal: AbortSignal): Promise<void> {
     const { verdict, reason } = await this.judge(job, signal);
     if (verdict !== 'killed' && verdict !== 'invalid') return;

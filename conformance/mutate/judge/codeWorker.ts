@@ -1,10 +1,11 @@
 /**
  * The worker thread that replays a state graph against copies of the code, one mutant at a time.
  *
- * A generated mutant that survives is classified in two more replays: with code that throws in the
- * mutated place, to see whether the model reaches it, and beside the original, to see whether any
- * call gives another result. The second cannot show that code with its own state is equivalent, so
- * every survivor of a running binding that is reached is a hole.
+ * A generated mutant that survives is classified by two more replays. The first uses a probe (code
+ * that throws at the mutated location) to see whether the model reaches that location. The second
+ * runs the mutant side by side with the original to see whether any call returns a different
+ * result. The second cannot show that stateful code is equivalent, so with a running binding every
+ * survivor that the model reaches counts as a hole (a gap in the checks).
  */
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
@@ -32,7 +33,9 @@ export interface CodeTarget extends Pick<OnCode, 'timeoutMs' | 'subjects' | 'set
   readonly root: string;
   readonly closure: CodeClosure;
   readonly temporary: string;
-  /** Code that reaches more pairs of model and code states than this has an unbounded state. */
+  /**
+   * The limit on pairs of model and code states. Code that exceeds it is assumed to be unbounded.
+   */
   readonly pairsMax?: number;
 }
 
@@ -52,7 +55,7 @@ export interface CodeResult extends GeneratedVerdict {
 
 export type CodeStage = 'started' | 'survived';
 
-/** The thread is terminated from outside instead. */
+/** This signal is never aborted: the parent terminates the thread instead. */
 const { signal } = new AbortController();
 
 let decoded: { readonly id: number; readonly graph: StateGraph } | undefined;
@@ -85,7 +88,9 @@ function load({ temporary }: CodeTarget, entry: string): Promise<CodeBinding> {
   return loadAnyBinding(entry, join(temporary, 'transpiled'));
 }
 
-/** Checks a copy in which the mutant's file has this text. Returns undefined if it passes. */
+/**
+ * Checks a copy in which the mutant's file contains `text`. Returns undefined if the copy passes.
+ */
 function killOf(job: CodeJob, text = ''): Promise<CodeResult | undefined> {
   const { target, mutant } = job;
   const replaced = new Map(mutant && [[mutant.file, text]]);
@@ -133,7 +138,7 @@ async function check(job: CodeJob, binding: CodeBinding): Promise<CodeResult | u
     return unfinished === undefined ? undefined : killed('limit', unfinished);
   const kill = killed(histories ? 'history' : 'replay', firstLine(failure));
   if (first === undefined) return kill;
-  // The rest of a failure may hold values of the code, which cannot leave the thread.
+  // The other fields of a failure may hold the code's values, which cannot be sent between threads.
   const { kind, action, args, state, after } = first;
   return { ...kill, step: { kind, action, args, state, after } as NonNullable<CodeResult['step']> };
 }

@@ -6,7 +6,8 @@
  * - The engine is used only if it agrees with TLC on the unchanged model. Otherwise it could kill
  *   every mutant.
  * - If both judge a mutant, they must report the same property and trace length.
- * - A generated mutant that survives is a hole unless it is shown not to be one.
+ * - A generated mutant that survives counts as a hole (a gap in the checks) unless it is shown to
+ *   be equivalent or outside the model.
  */
 import { basename } from 'node:path';
 import { exploreInTurns, type Explored } from '../../engine/explore.ts';
@@ -31,7 +32,7 @@ import { firstLine, killed, survived } from './verdict.ts';
 import type { GeneratedVerdict, SeededVerdict } from './verdict.ts';
 import type { ModelFacts } from '../../check/modelGraph.ts';
 
-/** One mutant among those that SANY reads together. */
+/** Identifies one mutant in a batch that SANY parses together. */
 export interface EngineMutant {
   readonly variants: Variants;
   readonly index: number;
@@ -76,13 +77,16 @@ function propertyName({ property }: TlcResult): string | undefined {
   return property?.startsWith('line ') === true ? undefined : property;
 }
 
-/** A mutant of mutants.json. */
+/** A hand-written mutant from mutants.json. */
 export interface SeededSpecMutant {
   readonly id: string;
   /** The name of the model that must kill it. */
   readonly model: string;
   readonly property: string;
-  /** The mutated model. Its cfg is a text that checks `property` alone, so no other can kill. */
+  /**
+   * The mutated model. Its cfg is inline text that checks only `property`, so that no other
+   * property can kill the mutant.
+   */
   readonly mutated: TlcAsked;
 }
 
@@ -154,7 +158,7 @@ export function seededVerdict(tlc: TlcResult, property: string): SeededVerdict {
     return { verdict: 'survived', reason, judgedBy };
   }
   if (verdict !== 'violation') return { verdict: 'error', reason: `${kind}: ${message}`, judgedBy };
-  // The cfg has only this property, so it is the one that TLC reports without a name.
+  // The cfg checks only this property, so a violation that TLC does not name must be of it.
   const isUnnamed = kind === 'liveness' || propertyName(tlc) !== tlc.property;
   if (isUnnamed || tlc.property === property)
     return { verdict: 'killed', reason: `${property} ${failsAfter(tlc.trace)}`, judgedBy };
@@ -162,7 +166,10 @@ export function seededVerdict(tlc: TlcResult, property: string): SeededVerdict {
   return { verdict: 'survived', reason, judgedBy };
 }
 
-/** Throws an error that names the expression on which the engine and TLC differ, if they do. */
+/**
+ * Compares the engine's kill with TLC's result. If they disagree, throws an error that names the
+ * expression on which they differ.
+ */
 export async function confirmKill(
   { id, model, property, mutated }: SeededSpecMutant,
   engine: { readonly reason: string; readonly source: ModelSource },
@@ -172,7 +179,7 @@ export async function confirmKill(
   if (byTlc.reason === engine.reason) return { ...byTlc, judgedBy: 'engine and tlc' };
   // TLC reached no verdict, for example because of a limit. That is not a disagreement.
   if (byTlc.verdict === 'error') return byTlc;
-  // The program that killed it was read together with other mutants, so its lines are in no file.
+  // Reloads the mutant on its own. It was parsed in a batch, whose line numbers match no file.
   const searchAgain = async () => {
     const program = await loadProgram({ ...engine.source, isOracle: true });
     return { program, explored: await search(program, parseCfg(engine.source.cfgText), mutated) };
@@ -206,7 +213,7 @@ export async function judgeGeneratedSpec(
   const found = (await baseline.engineAgrees())
     ? await engineViolation(engine, cfg, { ...tlc, isWholeLevel: true })
     : undefined;
-  // With several violations at the same depth, only a TLC run shows which it reports first.
+  // If several violations have the same depth, only running TLC shows which one TLC reports first.
   if (found !== undefined && found.isOneOfSeveral !== true) {
     const by = found.verdict === 'deadlock' ? 'deadlock' : (found.property ?? '');
     if (by === 'deadlock' || cfg.invariants.includes(by))

@@ -1,7 +1,7 @@
 /**
- * Runs mutated code beside the original. Each function that the binding imports is called in both,
- * and the first whose results differ is recorded. This also finds differences in parts of a result
- * that the binding drops, such as messages.
+ * Runs mutated code side by side with the original. Each function that the binding imports is
+ * called in both versions, and the first whose results differ is recorded. This also finds
+ * differences in parts of a result that the binding drops, such as messages.
  */
 import { readFileSync } from 'node:fs';
 import { basename, dirname, extname, join, relative, resolve } from 'node:path';
@@ -78,7 +78,10 @@ function exportedFunctions(text: string): string[] {
   return [...new Set([...text.matchAll(exported)].map(([, name = '']) => name))];
 }
 
-/** Classes and other values are re-exported from the mutated code. */
+/**
+ * Returns the source of a module that calls both versions of each function. Classes and other
+ * values are re-exported from the mutated code.
+ */
 function wrapper(mutated: string, real: string, names: readonly string[]): string {
   return [
     `import * as real from ${JSON.stringify(real)};`,
@@ -164,7 +167,7 @@ function sameResult(a: unknown, b: unknown): boolean {
 function same(a: unknown, b: unknown, open: Pairs): boolean {
   if (Object.is(a, b)) return true;
   if (!isObject(a) || !isObject(b)) return false;
-  // This pair is already being compared, further up a cycle.
+  // The values are cyclic, and this pair is already being compared further up the stack.
   if (open.get(a) === b) return true;
   open.set(a, b);
   if (Array.isArray(a)) return Array.isArray(b) && sameKeys(a, b, open);

@@ -1,4 +1,4 @@
-/** The verdicts on mutants and when they are cached. */
+/** The verdicts on mutants, and the caching of those verdicts. */
 import type { Mutant, Project } from '../../model/project.ts';
 import type { Breach, ModelReport, MutantReport } from '../../report/schemas/verifyReport.ts';
 import type { Cache } from '../../sources/cache.ts';
@@ -6,19 +6,22 @@ import type { Cache } from '../../sources/cache.ts';
 /** The verdict on a generated mutant, which any check may kill. */
 export interface GeneratedVerdict {
   /**
-   * `equivalent`: the state graph, or every result of the code in it, is unchanged. `outside`: this
-   * model never evaluates the changed place. `hole`: behaviour changes and no check detects it.
-   * `invalid`: the mutant does not parse, and is not counted.
+   * - `equivalent`: the state graph, or every result of the code on that graph, is unchanged.
+   * - `outside`: this model never evaluates the mutated expression.
+   * - `hole`: the behaviour changes and no check detects it.
+   * - `invalid`: the mutant does not parse, and is not counted.
    */
   readonly verdict: 'killed' | 'equivalent' | 'outside' | 'hole' | 'invalid';
-  /** A property, `replay`, `TLC` or `limit`. Empty for survivors. */
+  /**
+   * The check that killed the mutant: a property, `replay`, `TLC` or `limit`. Empty for survivors.
+   */
   readonly by: string;
   readonly reason: string;
   /** Which model checker judged a spec mutant. */
   readonly judgedBy?: 'engine' | 'tlc';
 }
 
-/** The verdict on a mutant of mutants.json, which only its named property may kill. */
+/** The verdict on a mutant from mutants.json, which only its named property may kill. */
 export interface SeededVerdict {
   readonly verdict: 'killed' | 'survived' | 'error';
   readonly reason: string;
@@ -65,7 +68,10 @@ export async function judgeOnce<Verdict extends object>(
   return judged;
 }
 
-/** Puts the reports in the project's order. A kill is an error if the mutant's control did not pass. */
+/**
+ * Sorts the reports in the project's order. A kill becomes an error if the mutant's control (the
+ * unmutated model) did not pass.
+ */
 export function withControls(
   mutants: readonly MutantReport[],
   project: Project,
