@@ -1,5 +1,5 @@
-// The order of attempts at one query. It depends only on the input, never on timing or on other
-// queries, so a proof that closes once closes on every machine.
+// Chooses the sequence of solver attempts for one query. The sequence depends only on the input,
+// never on timing or on other queries, so a proof that succeeds once succeeds on every machine.
 
 import type { Obligation, Query } from '../smt/translation.ts';
 import type { ProofRequest } from './request.ts';
@@ -17,7 +17,7 @@ export interface Attempt extends Settings {
   readonly isSelective?: boolean;
 }
 
-/** One limit for each round. Raising the highest leaves the earlier rounds cached. */
+/** Returns one resource limit for each round. Raising `highest` keeps the earlier rounds cached. */
 export function escalatingLimits(highest: number): number[] {
   const limits: number[] = [];
   for (let limit = firstRlimit; limit < highest; limit *= 5) limits.push(limit);
@@ -51,7 +51,8 @@ export function attemptsAt({ kind, action, goal }: Obligation, round: Round): At
       ...(isFirstRound ? full.slice(0, 1) : full),
     ];
   }
-  // Unneeded quantified hypotheses are the usual cause of divergence. Without them, a proof is short.
+  // Unneeded quantified hypotheses are the usual reason why the solver diverges. A proof without
+  // them is short, so an attempt with a subset of the lemmas gets a small limit.
   const briefly = (subset: readonly string[]): Attempt => ({
     rlimit: Math.ceil(rlimit / (isFirstRound ? 8 : 20)),
     lemmas: subset,

@@ -24,7 +24,7 @@ export interface Proof {
   readonly report: ProofReport;
   /** The counterexamples that the engine confirmed. */
   readonly refutations: readonly Refutation[];
-  /** What the verdict is about. Undefined if the spec has no translation. */
+  /** The scope for which the verdict holds. Undefined if the spec cannot be translated. */
   readonly scope?: Scope;
 }
 
@@ -73,7 +73,10 @@ async function proveInScope(run: Run, widest: WidestScope): Promise<Proof> {
   };
 }
 
-/** Before a wider scope, the instance only serves to find counterexamples early. */
+/**
+ * Prepares a quick proof at the cfg's constants. It precedes the proof for a wider scope, and only
+ * serves to find counterexamples early.
+ */
 async function instanceProof(run: Run, widest: Scope): Promise<ScopeProof | undefined> {
   if (run.request.skipInstance || widest.open.length === 0) return undefined;
   const scope = await run.scopes.get([]);
@@ -88,7 +91,7 @@ function instanceResult({ satisfiability, result }: ScopeProof): ProofReport['in
   return isExcluded ? 'excluded' : result;
 }
 
-/** Rethrows an error that does not just leave the proof undecided. */
+/** Converts an error that leaves the proof undecided into a problem. Rethrows any other error. */
 function problemOf({ request, signal }: Run, error: unknown): ProofProblem {
   if (error instanceof Untranslatable) {
     checkCfgNames(request);
@@ -160,7 +163,10 @@ function reportOf(run: Run, proof: ScopeProof, obstacles: WidestScope['obstacles
   };
 }
 
-/** An unattended run has no reader for warnings, so every action must be shown to be enabled. */
+/**
+ * Warnings go unread in an unattended run, so it passes only if every action is shown to be
+ * enabled.
+ */
 export function unattendedVerdict(report: ProofReport): 'ok' | 'violation' | 'unknown' {
   if (report.result === 'undecided') return 'unknown';
   const answers = report.satisfiability.map(({ answer }) => answer);

@@ -6,7 +6,7 @@ import type { Scope } from './scope.ts';
 import { SolverFailure } from './solver/solverProcess.ts';
 
 export interface Refutation {
-  /** Where the model was found. */
+  /** The scope in which the model was found. */
   readonly scope: Scope;
   readonly obligation: Obligation;
   readonly query: Query;
@@ -34,7 +34,7 @@ async function modelOf(
   }
 }
 
-/** The first counterexample that the engine confirms, or else the first that it does not. */
+/** Returns the first counterexample that the engine confirms, or else the first unconfirmed one. */
 export async function refute(
   run: Run,
   general: Scope,

@@ -15,13 +15,19 @@ export interface ProofRequest {
   readonly cfg: Cfg;
   readonly invariants: readonly string[];
   readonly properties: readonly string[];
-  /** Opens exactly the constants in `any`, or as many as possible outside `fixed`. */
+  /**
+   * Which constants are open (arbitrary): exactly those in `any`, or as many as possible outside
+   * `fixed`.
+   */
   readonly scope: { readonly any: readonly string[] } | { readonly fixed: readonly string[] };
-  /** By `Goal`, `Action/Goal` or, for its definedness, `Action`: the lemmas to try as hypotheses first. */
+  /**
+   * The lemmas to try first as hypotheses, keyed by `Goal`, by `Action/Goal` or, for an action's
+   * definedness, by `Action`.
+   */
   readonly uses?: Readonly<Record<string, readonly string[]>> | undefined;
   /** The highest resource limit of one attempt. */
   readonly rlimit?: number | undefined;
-  /** For proofs that are expected to close: looks for counterexamples last instead of first. */
+  /** Looks for counterexamples last instead of first. Suits proofs that are expected to succeed. */
   readonly skipInstance?: boolean;
   /** Stops at the first confirmed counterexample. */
   readonly stopAtFailure?: boolean;
@@ -59,7 +65,10 @@ export function checkFormulaNames({ syntax, invariants, properties }: ProofReque
   }
 }
 
-/** Throws if a translation failed because the cfg is invalid, and not because of a limit of ours. */
+/**
+ * Throws if a translation failed because the cfg is invalid, rather than because of a limit of
+ * Bisim.
+ */
 export function checkCfgNames({ syntax, cfg }: ProofRequest): void {
   const isDefined =
     cfg.specification !== undefined && syntax.named(cfg.specification) !== undefined;
@@ -67,7 +76,7 @@ export function checkCfgNames({ syntax, cfg }: ProofRequest): void {
   checkConstants(cfg, syntax);
 }
 
-/** A misspelt hint would otherwise be ignored. */
+/** Throws if a hint names something unknown, because a misspelt hint would otherwise be ignored. */
 export function checkHints(
   { uses = {}, focus, invariants }: ProofRequest,
   translation: Translation,

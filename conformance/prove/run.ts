@@ -16,7 +16,7 @@ export interface ProofTools {
   readonly cache?: Cache | undefined;
   /** The solver's signal. A `TimeoutError` gives an undecided result; other reasons are thrown. */
   readonly signal?: AbortSignal;
-  /** The most solver processes at a time. The default is 1. */
+  /** The maximum number of concurrent solver processes. The default is 1. */
   readonly workers?: number;
   readonly onProgress?: (progress: ProofProgress) => void;
 }
@@ -27,7 +27,7 @@ export interface Run extends ProofTools {
   readonly scopes: Scopes;
   readonly answers: Answers;
   readonly limits: readonly number[];
-  /** Makes one attempt at each query, and skips those that it does not decide. */
+  /** If set, each query gets one attempt and is skipped if that attempt does not decide it. */
   readonly isPreliminary?: boolean;
   readonly startedMs: number;
 }

@@ -1,4 +1,5 @@
-// Chooses which constants are open, and translates the spec once for each scope.
+// Chooses which constants are open (arbitrary, instead of fixed by the cfg), and translates the
+// spec once for each such scope.
 
 import { setImmediate } from 'node:timers/promises';
 import { openableConstants, translate } from '../smt/translate.ts';
@@ -33,7 +34,7 @@ export class Scopes {
   }
 
   async get(open: readonly string[], maxSize?: number): Promise<Scope | Untranslatable> {
-    // Translation is synchronous, so Ctrl-C and timers need a turn in between.
+    // Translation is synchronous, so yield to the event loop for Ctrl-C and timers.
     await setImmediate();
     this.#signal?.throwIfAborted();
     const key = JSON.stringify([open, maxSize]);
@@ -73,7 +74,10 @@ export class Scopes {
     return open.filter((name) => this.#request.syntax.named(name)?.kind !== 'constant');
   }
 
-  /** Where to look for a model of `scope`: at the cfg's constants, at small sizes, then in all of it. */
+  /**
+   * Yields the scopes in which to look for a model of `scope`: the cfg's constants, then small
+   * sizes, then `scope` itself.
+   */
   async *specialCases(scope: Scope): AsyncGenerator<Scope> {
     const seen = new Set<Scope>();
     const restored = this.restoredDefinitions(scope);

@@ -1,4 +1,5 @@
-// The proof for one scope. Contradictory hypotheses prove anything, so a proof also needs models of them.
+// The proof for one scope. Contradictory hypotheses prove anything, so a proof must also show that
+// its hypotheses are satisfiable.
 
 import { grouped } from '../report/columns.ts';
 import type {
@@ -58,7 +59,7 @@ const explanations = {
   action: ['enabled actions', 'Correct the guards of the actions.'],
 } as const;
 
-/** Undefined if one of the checks, which are all of this kind, found a model. */
+/** Returns undefined if any of the checks, which are all of this `kind`, found a model. */
 function vacuityProblem(
   kind: Satisfiability['kind'],
   checks: readonly SatisfiabilityReport[],

@@ -1,5 +1,5 @@
-// Reproduces a solver's model with the engine, and turns it into a counterexample for the report. Anything that the
-// engine cannot check throws.
+// Reproduces a solver's model with the engine, and turns it into a counterexample for the report.
+// If the engine cannot check some part of it, the counterexample is reported as unconfirmed.
 
 import { builtin } from '../../engine/actionSteps.ts';
 import { isTemporal } from '../../engine/behaviour.ts';
@@ -118,7 +118,9 @@ class Witnesses {
     return undefined;
   }
 
-  /** If any of these has the value `truth`, so does the site. */
+  /**
+   * Yields the parts that decide the site: if any of them has the value `truth`, so does the site.
+   */
   *#decidingParts(site: Site, truth: boolean): Generator<Site> {
     const { term, close } = site;
     if (term.kind === 'let' || term.kind === 'instance')
@@ -238,7 +240,7 @@ class Reproduction {
     return new Witnesses(this.evaluator, now, next, this.#hints);
   }
 
-  /** The last state or step of a path. */
+  /** Returns the states that the goal reads: the last state of the path, or its last step. */
   goalStates(path: readonly Row[]): readonly Row[] {
     return path.slice(this.isStepGoal ? -2 : -1);
   }
@@ -329,7 +331,7 @@ class Reproduction {
       throw new Unconfirmed("the solver's state has no finite representation");
     const before = this.evaluator.row(this.model.before);
     for (const lemma of this.outline.lemmas) {
-      // A lemma must be defined given only those before it.
+      // A lemma must be well defined assuming only the lemmas before it.
       if (expectsUndefined && this.action === undefined && lemma === this.#lemma) break;
       this.#require(this.#lemmaTerm(lemma), [before], `the hypothesis ${lemma.name}`);
     }
@@ -339,7 +341,7 @@ class Reproduction {
 
 export interface CounterexampleInput {
   readonly source: SpecSource;
-  /** What `translation` was made from. */
+  /** The input from which `translation` was made. */
   readonly input: Pick<TranslationInput, 'syntax' | 'cfg' | 'open'>;
   readonly translation: Outline;
   readonly obligation: Obligation;
@@ -419,7 +421,10 @@ interface Path {
   readonly isOther?: boolean;
 }
 
-/** Prefers a behaviour from an initial state: it shows that looking for lemmas is futile. */
+/**
+ * Finds a path to the failure. A path from an initial state is preferred, because it shows that no
+ * additional lemma can complete the proof.
+ */
 function pathTo(reproduction: Reproduction, { states, undefinedReason }: Failure): Path {
   const { evaluator, goal, isInitial, isStepGoal } = reproduction;
   const [first, ...rest] = states;

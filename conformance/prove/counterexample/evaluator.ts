@@ -57,7 +57,7 @@ export class Evaluator {
   readonly #values: Map<string, Value>;
   readonly #order: MetOrder;
 
-  /** `constants` supplies those that the cfg omits. */
+  /** `constants` supplies values for the constants that the cfg omits. */
   constructor(
     readonly syntax: SpecSyntax,
     cfg: Cfg,

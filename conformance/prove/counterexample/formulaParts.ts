@@ -11,7 +11,7 @@ export const isNot = (name: string): boolean => name === '\\lnot' || name === '\
 
 let copies = 0;
 
-/** `LET Op(params) == body IN Op(args)`. The LET keeps the enclosing names in scope. */
+/** Builds `LET Op(params) == body IN Op(args)`. The LET keeps the enclosing names in scope. */
 export function applied(
   { name, params }: Pick<Operator, 'name' | 'params'>,
   args: readonly Term[],
@@ -26,8 +26,9 @@ const spanKey = ({ module, line, column, endLine, endColumn }: Span): string =>
   [module, line, column, endLine, endColumn].join();
 
 /**
- * Drops the disjuncts (of an action) or conjuncts (of a lemma) that do not lead to `target`. So a
- * step of the result is a step of the formula, and a state that violates it violates the formula.
+ * Drops the disjuncts (of an action) or conjuncts (of a lemma) that do not lead to `target`. A step
+ * of the result is therefore a step of the formula, and a state that violates the result also
+ * violates the formula.
  */
 export function selectPart(
   evaluator: Evaluator,

@@ -6,8 +6,8 @@ import type { Settings } from './strategies.ts';
 import { preamble } from './strategies.ts';
 
 /**
- * Caches answers by solver version, options and script. `unknown` is as reproducible as the other
- * answers, so a cached run takes the same path to the same result as a fresh one.
+ * Caches the solver's answers by solver version, options and script. `unknown` is as reproducible
+ * as the other answers, so a cached run takes the same path to the same result as a fresh one.
  */
 export class Answers {
   /** Crashes and error messages. Each counts as `unknown`, and none is written to the cache. */

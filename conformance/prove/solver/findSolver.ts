@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import { workerOf } from '../../model/workerPool.ts';
 import { EnvironmentError } from '../../tlc/environmentError.ts';
 
-/** Resource limits give reproducible results only with one version. */
+/** Pinned, because resource limits give reproducible results only within one solver version. */
 export const pinnedZ3Version = '5.2.0';
 const installZ3Command = `npm install --save-dev --save-exact z3-solver@${pinnedZ3Version}`;
 
@@ -20,7 +20,10 @@ export interface SolverProgram {
 /** Optimizing every warm function of a 35 MB module costs more than most proofs. */
 const wasmFlags = ['--wasm-lazy-validation', '--wasm-tiering-budget=50000000'];
 
-/** Looks beside Bisim, then in the user's project, which a global Bisim would not otherwise see. */
+/**
+ * Resolves the package from Bisim's own location, then from the user's project, which a globally
+ * installed Bisim would not otherwise search.
+ */
 function findWasmZ3(folders: readonly string[]): SolverProgram | undefined {
   for (const base of [
     import.meta.url,

@@ -2,7 +2,7 @@
 
 export const endMarker = 'bisim-end-of-reply';
 
-/** Follows every request, because most commands print nothing. */
+/** Appended to every request to mark the end of the reply, because most commands print nothing. */
 export const endRequest = `\n(echo "${endMarker}")\n`;
 
 /** Starts a request that needs an empty solver with default options. */

@@ -8,7 +8,10 @@ import { preamble } from './strategies.ts';
 
 export type Answer = 'sat' | 'unsat' | 'unknown';
 
-/** Starts processes on demand, one for each concurrent session. The caller must close it. */
+/**
+ * A pool of solver processes, started on demand, one for each concurrent session. The caller must
+ * close it.
+ */
 export class Solver {
   readonly program: SolverProgram;
   readonly #signal: AbortSignal | undefined;

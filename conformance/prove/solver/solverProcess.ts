@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { guard, killGroup } from '../../tlc/children.ts';
 import { endMarker, endRequest } from './protocol.ts';
 
-/** The solver reported an error, crashed or printed something unexpected. Never an answer. */
+/** The solver reported an error, crashed or printed something unexpected, instead of answering. */
 export class SolverFailure extends Error {
   override readonly name = 'SolverFailure';
 }

@@ -5,7 +5,7 @@ import type { SolverProgram } from './findSolver.ts';
 type Options = Readonly<Record<string, string | number | boolean>>;
 
 export interface Settings {
-  /** In the solver's own deterministic units, for each `check-sat`. */
+  /** The resource limit of each `check-sat`, in the solver's own deterministic units. */
   readonly rlimit: number;
   /** An index below `strategyCount`. The default is 0. */
   readonly strategy?: number;

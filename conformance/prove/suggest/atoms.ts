@@ -89,7 +89,7 @@ class Collector {
       );
   }
 
-  /** `place` is a variable or a part of one. */
+  /** Adds the atoms that a shape suggests for `place`, which is a variable or a part of one. */
   describe(place: Term, shape: Shape): void {
     const { shapes } = this;
     if (shape.kind === 'function')
@@ -165,7 +165,7 @@ class Collector {
   }
 }
 
-/** Simplest first. Some may be constant, equivalent or not always defined. */
+/** Returns the atoms, simplest first. Some may be constant, equivalent or not always defined. */
 export function collectAtoms(shapes: Shapes, formulas: readonly Term[]): readonly Atom[] {
   const collector = new Collector(shapes);
   for (const { variable, shape } of shapes.types.values()) collector.describe(variable, shape);

@@ -89,7 +89,7 @@ export class Instance {
     );
   }
 
-  /** As many as the engine finds before any error. */
+  /** Returns the successors that the engine finds before any error, up to a limit. */
   successors(state: Row): readonly Row[] {
     const found: Row[] = [];
     attempt(() => this.#step(state, (next) => found.push(next) >= successorsMax));
@@ -104,7 +104,7 @@ export class Instance {
     return items[this.below(items.length)];
   }
 
-  /** Changes one small part of one variable. */
+  /** Returns a copy of the state in which one small part of one variable is changed at random. */
   mutated(state: Row): Row {
     const i = this.below(state.length);
     const shape = this.shapes.types.get(this.evaluator.variables[i]!)?.shape;
@@ -113,7 +113,7 @@ export class Instance {
     return value === undefined ? state : state.with(i, value);
   }
 
-  /** `donor` is the same part of a reachable state. */
+  /** `donor` is the corresponding part of a reachable state, from which values may be copied. */
   #mutated(value: Value, donor: Value | undefined, shape: Shape): Value | undefined {
     if (this.below(8) === 0) return donor;
     if (typeof value === 'number' && this.below(2) === 0) return (value + this.pick([-1, 1])!) | 0;

@@ -40,8 +40,9 @@ function nearestFirst(target: Bits, rows: readonly Bits[]): readonly Bits[] {
 }
 
 /**
- * Sets of at most `size` positions such that every row differs from `target` in one of them.
- * Includes all minimal sets, unless it stops at about `max` results.
+ * Returns sets of at most `size` positions such that every row differs from `target` in at least
+ * one of them. The result includes all minimal sets, unless the search stops at about `max`
+ * results.
  */
 export function hittingSets(
   target: Bits,
@@ -74,8 +75,9 @@ export function hittingSets(
   return found;
 }
 
-// The clauses under one quantifier prefix. A state becomes one row of bits for each assignment of the quantified
-// variables, with one bit for each way to apply an atom to them.
+// One bit of a row: an atom applied to variables of a quantifier prefix. Under a prefix, a state
+// becomes one row of bits for each assignment of the quantified variables, with one column for each
+// way to apply an atom to them.
 
 interface Column {
   readonly atom: Atom;
@@ -145,7 +147,10 @@ class Prefix {
     return distinct;
   }
 
-  /** Clauses that exclude `sample` but none of the `examples`, a list that may only grow. */
+  /**
+   * Returns clauses that exclude `sample` but none of the `examples`. Between calls, the caller may
+   * only append to `examples`.
+   */
   separating(sample: Sample, examples: readonly Sample[], size: number): readonly Clause[] {
     for (; this.#examplesRead < examples.length; this.#examplesRead++)
       for (const row of this.rows(examples[this.#examplesRead]!))
@@ -166,7 +171,7 @@ class Prefix {
     return columns.reduce((sum, i) => sum + this.#columns[i]!.atom.text.length, 0);
   }
 
-  /** Written as an implication, with as few negations as possible. */
+  /** Writes the clause as an implication, with as few negations as possible. */
   formula({ row, columns }: Clause, terms: Terms): Term {
     const premises: Term[] = [];
     const conclusions: Term[] = [];

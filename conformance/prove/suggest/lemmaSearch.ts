@@ -1,6 +1,6 @@
-// Searches for an inductive strengthening, in increasingly expressive grammars. Lemmas are added until the engine
-// finds no more counterexamples to induction. It samples them by a random walk within the invariant, so the result is
-// a conjecture that the solver must check.
+// Searches for an inductive strengthening, in increasingly expressive grammars. Lemmas are added
+// until the engine finds no more counterexamples to induction. The engine samples those by random
+// walks within the invariant, so the result is a conjecture that the solver must check.
 
 import { isTemporal } from '../../engine/behaviour.ts';
 import { StateTable } from '../../engine/stateTable.ts';
@@ -29,7 +29,7 @@ import { atRoot, op, Terms } from './terms.ts';
 interface Goals {
   /** The user's part of the inductive invariant. */
   readonly invariant: Term;
-  /** What it must imply about each step and its first state. */
+  /** The condition that the invariant must imply for each step and its first state. */
   readonly step: Term;
 }
 
@@ -197,7 +197,7 @@ class Strengthening {
 
 export type SearchInput = Pick<TranslationInput, 'syntax' | 'cfg' | 'invariants' | 'properties'>;
 
-/** Ends the search. */
+/** Thrown to end the search without a result. */
 export class NoSuggestion extends Error {
   constructor(
     readonly result: 'violated' | 'incomplete',
@@ -214,7 +214,10 @@ const grammars: readonly Grammar[] = [
 ];
 
 const statesMax = 20_000;
-/** For constants that the solver chose. */
+/**
+ * The state limit for instances other than the cfg's, such as those whose constants the solver
+ * chose.
+ */
 const otherStatesMax = 3_000;
 
 function enlarged(entry: CfgConstant): CfgConstant {
@@ -324,7 +327,9 @@ export class LemmaSearch {
     this.#current?.reject(lemma);
   }
 
-  /** Takes a confirmed counterexample to the user's invariant together with `lemmas`. */
+  /**
+   * Learns from a confirmed counterexample to the conjunction of the user's invariant and `lemmas`.
+   */
   *learn(found: ProofCounterexample, lemmas: readonly Candidate[]): Generator<void, void> {
     yield;
     const [instance, constants] = this.#instanceOf(found);
@@ -360,7 +365,10 @@ export class LemmaSearch {
     return search;
   }
 
-  /** Lemmas against the counterexamples so far, for when no complete invariant is found. */
+  /**
+   * Returns lemmas that exclude the counterexamples so far, as a fallback if no complete invariant
+   * is found.
+   */
   *firstLemmas(): Generator<void, readonly Candidate[]> {
     const search = this.#start(grammars[0]!);
     const samples = (yield* search.counterexamples([], 10)).map(({ before }) => before);
@@ -373,7 +381,7 @@ export class LemmaSearch {
     return lemmas;
   }
 
-  /** Lemmas with which the invariant has no known counterexample. */
+  /** Returns lemmas with which the invariant has no known counterexample. */
   *conjecture(): Generator<void, readonly Candidate[]> {
     for (; this.#level < grammars.length; this.#level++) {
       this.#current ??= this.#start(grammars[this.#level]!);

@@ -53,7 +53,7 @@ class Printer {
     private readonly names: ReadonlyMap<string, string> = new Map(),
   ) {}
 
-  /** TLA+ does not allow shadowing. */
+  /** Returns a printer with unused names for `params`, because TLA+ does not allow shadowing. */
   binding(params: readonly Parameter[]): Printer {
     const names = new Map(this.names);
     for (const { id, name } of params) {

@@ -1,4 +1,4 @@
-// The structure of the sets that the invariant gives as the variables' types.
+// Shapes describe the structure of the sets that the invariant gives as the variables' types.
 
 import type { Parameter, Term } from '../../engine/term.ts';
 import { elements } from '../../engine/value/sets.ts';
@@ -12,7 +12,7 @@ import { atRoot, op, reference, subterms, type Scoped, type Terms } from './term
 export interface Sort {
   readonly set: Term;
   readonly variableName: string;
-  /** Under the cfg. */
+  /** The elements of the set under the cfg's constants. */
   readonly values: readonly Value[];
 }
 
@@ -47,7 +47,7 @@ export function smallSet(evaluator: Evaluator, set: Term): readonly Value[] | un
 
 export class Shapes {
   readonly sorts = new Map<string, Sort>();
-  /** By the name of a state variable. */
+  /** The type of each state variable, by name. */
   readonly types = new Map<
     string,
     { readonly variable: Term; readonly set: Term; readonly shape: Shape }

@@ -1,5 +1,5 @@
-// `--suggest`: alternates between conjecturing lemmas with the engine and checking them with the
-// solver. The solver checks the very text that is printed, in a copy of the spec.
+// Implements `--suggest`, which alternates between conjecturing lemmas with the engine and checking
+// them with the solver. The solver checks exactly the text that is printed, in a copy of the spec.
 
 import { readFile } from 'node:fs/promises';
 import { orderRules } from '../../engine/readProgram.ts';
@@ -32,9 +32,9 @@ export interface SuggestTools extends ProofTools {
 type Finding = Pick<Suggestion, 'result' | 'detail' | 'definitions'>;
 
 const roundsMax = 12;
-/** Such a round exhausts the solver's limits, so it is slow. */
+/** An undecided round exhausts the solver's limits, so it is slow. */
 const undecidedRoundsMax = 3;
-/** For the engine's part of all rounds. The solver has its own limits. */
+/** The engine's time limit across all rounds. The solver has its own limits. */
 const searchMs = 120_000;
 
 function definitionsOf(search: LemmaSearch, lemmas: readonly Candidate[]): Finding['definitions'] {
@@ -88,7 +88,7 @@ function endedBy(error: unknown, signal: AbortSignal): Omit<Finding, 'definition
 }
 
 class Rounds {
-  /** What to report if no later round succeeds. */
+  /** The result to report if no later round succeeds. */
   best: Finding | undefined;
   #timeoutMs = searchMs;
 
@@ -146,7 +146,10 @@ class Rounds {
     throw new NoSuggestion('incomplete', `none of ${roundsMax} conjectures was proved`);
   }
 
-  /** Without a counterexample, tries a larger model and then other lemmas. False if nothing changes. */
+  /**
+   * Handles a proof that failed without a counterexample, by trying a larger model and then other
+   * lemmas. Returns false if neither changes the conjecture.
+   */
   async #revise(
     { report, scope }: Proof,
     lemmas: readonly Candidate[],

@@ -114,7 +114,7 @@ export class Terms {
     return body && { ...scoped, term: body, names, depth: depth + 1 };
   }
 
-  /** Substitutes, and inlines the operators that the root module cannot name. */
+  /** Applies the substitution, and inlines the operators that the root module cannot name. */
   resolve(scoped: Scoped): Term | undefined {
     return attempt(() => this.#resolve(scoped));
   }
