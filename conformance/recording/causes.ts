@@ -1,33 +1,45 @@
 /**
- * What must have happened before an event, as far as the recordings of a run tell. What must hold:
- * nothing is a cause that the recordings do not show to be one, since each cause forbids orders; the
- * order of the clocks keeps them all.
+ * Derives the happens-before constraints between the events of a run from its recordings.
  *
- * A message carries the clock of its sender, and moves its receiver's where that is behind. So what
- * the sender had done is known: its events up to that clock. Its name is known where the program says
- * it; else it is one of those whose clock may have stood there. Recorders of earlier versions did not
- * write down what came, and then a clock that jumps tells the latest of it.
+ * A message carries its sender's Lamport clock and advances the receiver's clock if that is behind.
+ * The sender's events up to that clock value therefore precede the receiver's next event. If the
+ * program did not name the sender, it is any process whose clock may have had that value. Earlier
+ * versions of the recorder did not record received messages; in their files, a jump of the clock
+ * reveals the latest value received.
+ *
+ * Invariants:
+ * - Every cause follows from the recordings, because each cause rules out some event orders.
+ * - Sorting the events by clock satisfies all causes.
  */
 import { partitionPoint } from '../value/partitionPoint.ts';
 import type { RecordedEvent } from './recording.ts';
 
-/** So many events of a recording, from its first. */
+/** The first `count` events of a recording. */
 export interface Place {
   readonly recording: number;
   readonly count: number;
 }
 
-/** One of these places was reached; more than one where it is not known which. */
+/**
+ * A precondition of an event: at least one of these prefixes has happened. There are several if the
+ * sender of a message is unknown.
+ */
 export type Cause = readonly Place[];
 
 interface RecordedProcess {
   readonly events: readonly RecordedEvent[];
 }
 
-/** The events of each process in a recording, which may be of several: their clocks and places. */
+/**
+ * The events of a recording, grouped by process, since one recording may contain several processes.
+ * `count` is the event's one-based position in the recording.
+ */
 type ByProcess = ReadonlyMap<string, readonly { readonly clock: number; readonly count: number }[]>;
 
-/** By recording and event; what an earlier event of the recording waits for is not said again. */
+/**
+ * Returns the causes of each event, indexed by recording and then by event. A cause is omitted if
+ * an earlier event of the same recording already implies it.
+ */
 export function causesOf(recordings: readonly RecordedProcess[]): Cause[][][] {
   const isTimed = recordings.some(({ events }) => events.some(({ span }) => span !== undefined));
   const trusts = !isTimed && jumpsAreTold(recordings);
@@ -46,7 +58,8 @@ export function causesOf(recordings: readonly RecordedProcess[]): Cause[][][] {
     return events.map((event) => {
       const named = Object.entries(event.heardFrom ?? {});
       const jump = event.jumped && trusts ? [event.clock - 1] : [];
-      // Where a file is several lanes, the clock of none tells what its process had heard.
+      // Timed events are split into lanes, and no single lane shows which messages its process had
+      // received, so clock values without a sender are ignored.
       const unnamed = event.span ? [] : [...(event.heard ?? []), ...jump];
       return [
         ...endedBefore(event, recordings, ended),
@@ -58,7 +71,10 @@ export function causesOf(recordings: readonly RecordedProcess[]): Cause[][][] {
   });
 }
 
-/** `ended` remembers how far each recording was: an event's begin is no earlier than the last one's. */
+/**
+ * Returns, for each recording, the prefix that ended before this event began. `ended` keeps a
+ * cursor per recording between calls, which is valid because begin times never decrease in a lane.
+ */
 function endedBefore(
   { span }: RecordedEvent,
   recordings: readonly RecordedProcess[],
@@ -82,7 +98,10 @@ function byProcess({ events }: RecordedProcess): ByProcess {
   return all;
 }
 
-/** Each recording of the process: one that does several things at once has several. */
+/**
+ * Returns the events of `process` up to `clock`, as one cause for each recording that has any. A
+ * process with concurrent operations has several recordings (lanes).
+ */
 function doneBy(process: string, clock: number, acted: readonly ByProcess[]): Cause[] {
   return acted.flatMap((each, recording) => {
     const own = each.get(process) ?? [];
@@ -91,7 +110,10 @@ function doneBy(process: string, clock: number, acted: readonly ByProcess[]): Ca
   });
 }
 
-/** A message may pass on the clock of an earlier one: it began with an event. */
+/**
+ * Returns the events that have exactly this clock value. A message may just forward a value that
+ * its sender received, but some event must have produced that value.
+ */
 function originsOf(clock: number, recordings: readonly RecordedProcess[]): Cause {
   return recordings.flatMap(({ events }, recording) => {
     const count = countUpTo(events, clock);
@@ -100,8 +122,8 @@ function originsOf(clock: number, recordings: readonly RecordedProcess[]): Cause
 }
 
 /**
- * Whoever sent a message at this clock, it began with an event of that clock. Where that may be the
- * receiver's own, the message came back from somebody.
+ * Returns the cause implied by a message from an unknown sender: the event that produced its clock
+ * value. If that may be the receiver's own event, another process must have sent the value back.
  */
 function ledFrom(clock: number, recordings: readonly RecordedProcess[], own: number): Cause {
   const origins = originsOf(clock, recordings);
@@ -109,14 +131,17 @@ function ledFrom(clock: number, recordings: readonly RecordedProcess[], own: num
   return mayBeOwn ? sendersAt(clock, recordings, own) : origins;
 }
 
-/** Each that may have sent a message at this clock, with what it had done by then. */
+/**
+ * Returns every other recording that may have sent a message with this clock value, with the events
+ * that it had recorded by then.
+ */
 function sendersAt(clock: number, recordings: readonly RecordedProcess[], own: number): Cause {
   return recordings.flatMap(({ events }, recording) => {
     const count = countUpTo(events, clock);
     const next = events[count];
-    // Between two events a clock stands elsewhere only where a message moved it there.
+    // Between two events, a clock changes only when its process receives a message.
     const stood = events[count - 1]?.clock === clock || next === undefined || tells(next, clock);
-    // What moved that of a lane may stand in another.
+    // The message that advanced a lane's clock may be recorded in another lane.
     const mayHave = stood || next.span !== undefined;
     return mayHave && recording !== own ? [{ recording, count }] : [];
   });
@@ -127,14 +152,14 @@ const tells = ({ heard, heardFrom, jumped, clock }: RecordedEvent, of: number): 
   Object.values(heardFrom ?? {}).includes(of) ||
   (jumped === true && clock - 1 === of);
 
-/** How many events are no later: clocks only grow. */
+/** Counts the events whose clock is at most `clock`. Clocks only increase within a recording. */
 function countUpTo(events: readonly { readonly clock: number }[], clock: number): number {
   return partitionPoint(events, (event) => event.clock <= clock);
 }
 
 /**
- * Not every clock is one that messages move: times of day jump with no cause. One jump to where no
- * event of another process leads tells that they are of that kind.
+ * Whether jumps of the clocks can be attributed to messages. Wall clocks jump without any message,
+ * so a single jump to a value that no event produced shows that these are not Lamport clocks.
  */
 function jumpsAreTold(recordings: readonly RecordedProcess[]): boolean {
   const clocks = new Set(recordings.flatMap(({ events }) => events.map(({ clock }) => clock)));

@@ -1,6 +1,7 @@
 /**
- * Changes of a part of a variable, for programs that know only their own part: a process of a
- * group knows `log["r1"]`, not the whole of `log`, and the message it sends, not all of `msgs`.
+ * Partial updates of a variable, for programs that know only their own part of it. For example, a
+ * replica knows `log["r1"]` but not all of `log`, and the message that it sends but not all of
+ * `msgs`.
  */
 import { encodeValue, type JsonValue } from './encodeValue.ts';
 import type { TlaValue } from '../value/value.ts';

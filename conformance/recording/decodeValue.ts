@@ -1,12 +1,14 @@
 /**
- * The JSON of a recording back to TLA+ values. What must hold: whatever the JSON is, the answer is
- * a value or a `BadValueError` that says where; nothing is rounded; what TLC cannot hold, integers
- * beyond 32 bits, is refused here.
+ * Decodes the JSON of a recording into TLA+ values.
+ *
+ * Invariants:
+ * - Any input yields either a value or a `BadValueError` that names the position.
+ * - Numbers are never rounded, and integers beyond TLC's 32 bits are rejected.
  */
 import { entriesOf, modelValue, type TlaValue } from '../value/value.ts';
 import { hasPattern } from './pattern.ts';
 
-/** A value of a recording that TLA+, or TLC, does not have. */
+/** Reports a recorded value that TLA+ or TLC cannot represent. */
 export class BadValueError extends Error {
   override readonly name = 'BadValueError';
 }
@@ -15,7 +17,9 @@ export const integerMax = 2 ** 31 - 1;
 const depthMax = 200;
 
 export interface Decoding {
-  /** Strings that are names of these are model values: recordings do not tell them apart. */
+  /**
+   * Strings with these names are decoded as model values, since recordings encode both as strings.
+   */
   readonly modelValues: ReadonlySet<string>;
 }
 
@@ -30,7 +34,7 @@ const shown = (json: unknown): string => {
   return text.length > 80 ? `${text.slice(0, 77)}...` : text;
 };
 
-/** `at` is where the value stands, for the error. */
+/** `at` describes the position of the value, for error messages. */
 export function decodeValue(json: unknown, at: string, o: Decoding, depth = 0): TlaValue {
   if (depth > depthMax) return refuse(at.slice(0, 200), 'nested too deeply');
   switch (typeof json) {
@@ -71,7 +75,7 @@ function decodeObject(json: Json, at: string, o: Decoding, depth: number): TlaVa
   const inner = json[first];
   if (!names.some((name) => name.startsWith('#'))) {
     const record: Record<string, TlaValue> = {};
-    // Defined, not assigned: a field may be called __proto__.
+    // Uses defineProperty instead of assignment, because a field may be called __proto__.
     for (const name of names) {
       const value = decodeValue(json[name], `${at}.${name}`, o, depth);
       Object.defineProperty(record, name, { value, enumerable: true });
@@ -103,7 +107,7 @@ function decodePattern(json: Json, at: string, o: Decoding, depth: number): TlaV
   if (marker !== '#partial') return { [marker]: value };
   const entries =
     entriesOf(value) ?? refuse(at, `${shown(json)}, but #partial takes a record, a list or a #map`);
-  // Nodes are usually model values, but the keys of a JSON object can only be strings.
+  // Functions are often keyed by model values, such as nodes, but JSON keys can only be strings.
   const isByModelValue = entries.every(
     ([key]) => typeof key === 'string' && o.modelValues.has(key),
   );

@@ -1,8 +1,11 @@
 /**
- * JavaScript values of TLA+ kind as JSON, in the encoding of ITF: arrays are sequences and tuples,
- * `{"#set": […]}`, `{"#map": [[key, value], …]}`, `{"#bigint": "…"}`, objects are records; a model
- * value is the string of its name. What must hold: what comes out reads back as an equal value,
- * and what is no TLA+ value is refused, never rounded or dropped.
+ * Encodes TLA+ values as JSON, in the encoding of ITF. Arrays are sequences and tuples, objects are
+ * records, and a model value is its name as a string. The other forms are `{"#set": […]}`,
+ * `{"#map": [[key, value], …]}` and `{"#bigint": "…"}`.
+ *
+ * Invariants:
+ * - The output decodes to an equal value.
+ * - Input that is not a TLA+ value is rejected, never rounded or dropped.
  */
 import { isModelValue, type TlaValue } from '../value/value.ts';
 import { shareClass } from '../value/sharedClass.ts';
@@ -22,10 +25,10 @@ function refuse(what: string, at: string): never {
   throw new NotRecordableError(`${at} is ${what}, which is not a TLA+ value`);
 }
 
-/** `at` is where the value stands, for the error. */
+/** `at` describes the position of the value, for error messages. */
 export const encodeValue = (value: TlaValue, at: string): JsonValue => encodePart(value, at, []);
 
-/** `around` are the values that hold it, outermost first. */
+/** `around` lists the values that contain this one, outermost first. */
 function encodePart(value: TlaValue, at: string, around: object[]): JsonValue {
   if (around.length > depthMax) refuse('nested too deeply', at.slice(0, 200));
   switch (typeof value) {
@@ -44,9 +47,12 @@ function encodePart(value: TlaValue, at: string, around: object[]): JsonValue {
   }
 }
 
-/** A cycle is found where it closes: all that it holds would be read again with each round. */
+/**
+ * Rejects a cycle as soon as it closes. The depth limit alone would encode the cycle's contents
+ * again on every lap.
+ */
 function encodeInside(value: TlaValue & object, at: string, around: object[]): JsonValue {
-  // They are few: a look at each costs less than a set of them.
+  // There are few ancestors, so a linear search is cheaper than a set.
   if (around.includes(value)) refuse('in a cycle', at.slice(0, 200));
   around.push(value);
   const encoded = encodeObject(value, at, around);
@@ -54,7 +60,7 @@ function encodeInside(value: TlaValue & object, at: string, around: object[]): J
   return encoded;
 }
 
-/** A lone surrogate would come back as another character. */
+/** A lone surrogate would be decoded as a different character. */
 function wholeString(text: string, at: string): string {
   return /\p{Surrogate}/u.test(text)
     ? refuse('a string that is not well-formed Unicode', at)
@@ -66,7 +72,7 @@ function encodeObject(value: TlaValue & object, at: string, around: object[]): J
   if (isModelValue(value)) return value.name;
   if (Array.isArray(value)) {
     const all: JsonValue[] = [];
-    // By index: a hole must be seen, and refused.
+    // Iterates by index so that holes in a sparse array are rejected.
     for (let i = 0; i < value.length; i++) {
       all.push(encodePart(value[i] as TlaValue, `${at}[${i}]`, around));
     }
@@ -97,7 +103,7 @@ function encodeRecord(
     refuse(`an instance of ${String(value.constructor?.name)}`, at);
   }
   const names = Object.keys(value);
-  // A record with such a field would read back as something else: it is written as a function.
+  // A record with such a field would decode as something else, so it is encoded as a function.
   if (names.some((name) => name.startsWith('#') || name === '__proto__')) {
     return encodeObject(new Map(Object.entries(value)), at, around);
   }

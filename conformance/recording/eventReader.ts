@@ -1,6 +1,6 @@
 /**
- * Lines of a recording, one at a time. Checked by hand: the shape is small, and a schema would say
- * less about where a value is wrong.
+ * Parses a recording line by line. Validation is hand-written, because the format is small and a
+ * schema library would report less precisely where a value is wrong.
  */
 import { UsageError } from '../sources/usageError.ts';
 import { ValueTable } from '../value/table.ts';
@@ -38,11 +38,14 @@ export const eventFields: readonly string[] = [
 export const headerFields: readonly string[] = ['process', 'run', 'state', 'snapshot', 'constants'];
 const headerLineFields = [...headerFields, 'bisim', 'version', 'clock'];
 const partFields = ['at', ...kinds];
-/** The most events that are held in memory at once. */
+/** The maximum number of events that are held in memory at once. */
 export const eventsMax = 200_000;
-/** A followed log can restart any number of times. */
+/** Bounds the notes, because a followed log can restart any number of times. */
 const notesMax = 1000;
-/** What a recorder says at `maxBytes`: the one end that was asked for. */
+/**
+ * The reason that a recorder gives on reaching `maxBytes`, which is the only intentional early
+ * stop.
+ */
 const atItsLimit = /^the recording reached its limit of \d+ bytes$/;
 
 function isObject(value: unknown): value is Json {
@@ -74,9 +77,12 @@ export class EventReader {
   #header: { process: string; run: string | undefined } | undefined;
   #start: RecordedStart | undefined;
   #constants: Values = new Map();
-  /** Where the clock stood when the process began to record, if the header says so. */
+  /** The clock value at which the process started recording, if the header gives it. */
   #began: number | undefined;
-  /** A line that is no JSON: forgiven only where the next one is the header of a restart. */
+  /**
+   * A line that is not valid JSON. It is tolerated only if the next line is the header of a
+   * restart.
+   */
   #broken: { line: number; why: string } | undefined;
 
   constructor(o: ReaderOptions) {
@@ -107,7 +113,7 @@ export class EventReader {
   /** Adds a parsed header or event. */
   protected object(json: Json, line: number): void {
     this.#line = line;
-    // Languages without absent values write null.
+    // Some languages write null for an absent field.
     for (const [name, value] of Object.entries(json)) if (value === null) delete json[name];
     if (this.#broken && !('bisim' in json)) this.#failBroken();
     if (this.#broken) this.noteTruncated(this.#broken.line);
@@ -116,7 +122,10 @@ export class EventReader {
     else this.#takeEvent(json);
   }
 
-  /** The last line where no newline ends it: no beginning of an object is JSON, so one that is, is whole. */
+  /**
+   * Reads a final line that has no newline. A truncated JSON object never parses, so a line that
+   * parses is complete.
+   */
   last(text: string): void {
     if (isWhole(text) || text.trim() === '') return this.line(text);
     this.#line += 1;
@@ -222,7 +231,8 @@ export class EventReader {
     const { process: was, run: ran } = this.#header;
     if (process !== was || run !== ran) this.fail(`the header belongs to another process or run`);
     if (constants !== undefined) this.#takeConstantsAgain(constants);
-    // A crash changes variables, and the step that says so may be the next line: no state is known here.
+    // A crash changes variables, and the event that records it may come after this header, so the
+    // header's state cannot be checked.
     const unread = state === undefined ? '' : '; the state in this header is not checked';
     this.note(`${this.#o.name}:${this.#line}: the process restarted its recording here${unread}`);
   }
@@ -274,7 +284,8 @@ export class EventReader {
     this.#checkSpelling(json);
     const span = this.#span(json);
     const heard = this.#heard(json, clock);
-    // Our recorders count by one from the clock in their header; what jumps in other programs' files tells nothing.
+    // Bisim's recorders increment the clock by one, starting from the header's value. In files
+    // without that value, a jump of the clock means nothing.
     const stood = this.#began === undefined ? Infinity : Math.max(last ?? 0, this.#began);
     this.#previous = {
       file: this.#o.name,
@@ -293,7 +304,9 @@ export class EventReader {
     this.#count += 1;
   }
 
-  /** What messages brought: clocks that stand before the event's. */
+  /**
+   * Parses the clock values of received messages, which must be lower than the event's own clock.
+   */
   #heard(json: Json, clock: number): Pick<RecordedEvent, 'heard' | 'heardFrom'> {
     const { heard = [], heardFrom = {} } = json;
     const isEarlier = (each: unknown): boolean =>
@@ -312,7 +325,7 @@ export class EventReader {
     };
   }
 
-  /** Of all events of a file or of none. */
+  /** Parses `begin` and `end`, which either all events of a file or none of them must have. */
   #span(json: Json): RecordedEvent['span'] {
     const { begin, end } = json;
     const isTimed = begin !== undefined || end !== undefined;
@@ -338,7 +351,8 @@ export class EventReader {
     const { action } = json;
     if (action === undefined) {
       const strange = Object.keys(json).find((name) => !eventFields.includes(name));
-      // An event without a name may be any step: nothing would be checked of a line of another kind.
+      // An event without an action matches any step, so a line in another format would pass
+      // unchecked.
       if (strange !== undefined)
         this.fail(`the event name belongs in \`action\`, not in \`${strange}\``);
       return [];
@@ -436,8 +450,9 @@ const isByName = (value: unknown): boolean =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /**
- * Finds a field that was probably meant as one of the format's. Programs may add their own fields,
- * so one is suspect only if its name and shape match a field that the event lacks.
+ * Finds a field that is probably a misspelling of one of the format's fields. Programs may add
+ * their own fields, so a field is suspect only if its name and shape match one that the event
+ * lacks.
  */
 function misspeltIn(
   event: Readonly<Record<string, unknown>>,

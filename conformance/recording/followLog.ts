@@ -1,6 +1,7 @@
 /**
- * Reads a log while it is being written. Bytes are pulled, so a slow consumer needs no buffer.
- * Files are polled, because change notifications do not work on network and container mounts.
+ * Reads a log while it is being written. The consumer pulls the bytes, so a slow consumer needs no
+ * buffer. Files are polled, because change notifications do not work on network and container
+ * mounts.
  */
 import { constants, openSync, statSync } from 'node:fs';
 import { open, type FileHandle } from 'node:fs/promises';
@@ -74,7 +75,10 @@ class GrowingFile {
     return new GrowingFile(handle, (await handle.stat({ bigint: true })).ino);
   }
 
-  /** Reads overlap: the size alone would miss a file that was truncated and has grown back. */
+  /**
+   * Each read overlaps the previous one, because the size alone would miss a file that was
+   * truncated and has grown back.
+   */
   async read(): Promise<Buffer | 'truncated' | undefined> {
     const overlap = this.#tail.length;
     const from = this.#position - overlap;

@@ -1,7 +1,9 @@
 /**
- * Events that say when they began and ended were one after the other only where one ended before the
- * other began. What must hold: two events are kept in order exactly where their times, a message or,
- * of a process that does one thing at a time, its own order say so.
+ * Orders events that have begin and end times. Such an event precedes another only if it ended
+ * before the other began. A lane is a sequence of events of one process that do not overlap.
+ *
+ * Invariant: two events are ordered exactly if their times, a message, or the program order of a
+ * sequential process orders them.
  */
 import { UsageError } from '../sources/usageError.ts';
 import { causesOf, type Cause } from './causes.ts';
@@ -9,7 +11,7 @@ import type { RecordedEvent } from './recording.ts';
 
 const hasTimes = ({ span }: RecordedEvent): boolean => span !== undefined;
 
-/** The events of one file, each with the lane of its process in which none overlaps another. */
+/** Assigns each event of one file to a lane of its process, so that no events in a lane overlap. */
 export function withLanes(events: readonly RecordedEvent[]): readonly RecordedEvent[] {
   if (!events.some(hasTimes)) return events;
   const lanes: { readonly process: string; end: number }[] = [];
@@ -23,7 +25,7 @@ export function withLanes(events: readonly RecordedEvent[]): readonly RecordedEv
   });
 }
 
-/** Events whose order is known: of one file, or of one lane of it. */
+/** Groups events into totally ordered sequences: one per file, or per lane of a file. */
 export function groupLanes<T>(
   all: readonly T[],
   eventOf: (each: T) => RecordedEvent,
@@ -39,7 +41,7 @@ export function groupLanes<T>(
   return [...lanes.values()];
 }
 
-/** In the order in which they ended, as far as messages allow it. */
+/** Sorts events by end time, as far as their causes permit. */
 export function inOrderOfTime(events: readonly RecordedEvent[]): readonly RecordedEvent[] {
   const lanes = groupLanes(events, (event) => event);
   const causes = causesOf(lanes.map((each) => ({ events: each })));
@@ -51,7 +53,7 @@ export function inOrderOfTime(events: readonly RecordedEvent[]): readonly Record
     let [first, earliest]: [number | undefined, number] = [undefined, Infinity];
     for (const [i, lane] of lanes.entries()) {
       const event = lane[at[i]!];
-      // One without times is put where its messages allow it first.
+      // An event without times is placed as early as its messages allow.
       const end = event?.span?.end ?? -Infinity;
       if (event === undefined || (first !== undefined && end >= earliest)) continue;
       if (causes[i]![at[i]!]!.every(isMet)) [first, earliest] = [i, end];

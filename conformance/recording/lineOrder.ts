@@ -7,17 +7,19 @@ export class LineOrder {
   #process: string | undefined;
   #isOnlyOrder = true;
 
-  /** False if the times allow another order of the added events. */
+  /** False if the times also allow another order of the events added so far. */
   get isOnlyOrder(): boolean {
     return this.#isOnlyOrder;
   }
 
-  /** Whether the event ended before an added one began, which rules out the order of the lines. */
+  /**
+   * Whether the event ended before an earlier line's event began, which contradicts the line order.
+   */
   mustPrecede({ span }: RecordedEvent): boolean {
     return span !== undefined && span.end < this.#latestBegin;
   }
 
-  /** Whether the event could have taken effect before an added one. */
+  /** Whether the event could have taken effect before an earlier line's event. */
   mayPrecede({ span, process }: RecordedEvent): boolean {
     if (span === undefined) return false;
     return span.begin === this.#latestEnd

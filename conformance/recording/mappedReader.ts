@@ -56,7 +56,10 @@ export class MappedReader extends EventReader {
     this.#line = 0;
   }
 
-  /** Lines share a time limit in short slices, so only a single slow line can exceed it. */
+  /**
+   * Runs the lines in short batches, each under one timeout, so that only a single slow line can
+   * exceed it.
+   */
   override lines(texts: Iterable<string>): void {
     const rest = texts[Symbol.iterator]();
     let text = rest.next();
@@ -79,7 +82,7 @@ export class MappedReader extends EventReader {
     for (const item of items) this.#addItem(item);
   }
 
-  /** Only a failure to parse is evidence that a last line without a newline was truncated. */
+  /** A last line without a newline counts as truncated only if the mapping fails to parse it. */
   override last(text: string): void {
     try {
       this.lines([text]);
@@ -179,7 +182,8 @@ export class MappedReader extends EventReader {
   }
 
   #emit(json: Json, line: number): void {
-    // The cache key covers results, not source: a mapping can import code and read its environment.
+    // The cache key hashes the mapping's results rather than its source, because a mapping can
+    // import code and read its environment.
     this.#hash?.update(`${line} ${JSON.stringify(json)}\n`);
     this.object(json, line);
   }
@@ -257,8 +261,9 @@ const call = new Script('work()');
 let context: Context | undefined;
 
 /**
- * Stops synchronous user code that never returns, which would also block every signal handler.
- * Returns false if `work` was stopped. Each call starts a thread, so batch short tasks.
+ * Runs `work` with a timeout, because synchronous user code that never returns would also block
+ * every signal handler. Returns false if `work` was stopped. Each call starts a thread, so batch
+ * short tasks.
  */
 function finishesWithin(timeoutMs: number, work: () => void): boolean {
   context ??= createContext();

@@ -1,8 +1,11 @@
 /**
- * Recordings of several processes as one trace. What must hold: the order agrees with causality (an
- * event stands after all that its process did before and after each event whose message it had), and
- * is the same whichever order the files come in: by clock, then by the name of the process; by their
- * times where events have them.
+ * Merges the recordings of several processes into one trace. Events are sorted by their times if
+ * they have any, and otherwise by clock and then by process name.
+ *
+ * Invariants:
+ * - The order respects causality: an event follows the earlier events of its process, and every
+ *   event whose message its process had received.
+ * - The order does not depend on the order of the files.
  */
 import { UsageError } from '../sources/usageError.ts';
 import type { TlaValue } from '../value/value.ts';
@@ -10,18 +13,21 @@ import { ValueTable } from '../value/table.ts';
 import { inOrderOfTime } from './lanes.ts';
 import type { Recording, RecordedEvent, RecordedStart, Values } from './recording.ts';
 
-/** One run: the events in the order they are checked in. */
+/** One run, with its events in the order in which they are checked. */
 export interface MergedTrace {
   readonly name: string;
   readonly constants: Values;
   readonly starts: readonly RecordedStart[];
   readonly events: readonly RecordedEvent[];
   readonly notes: readonly string[];
-  /** Why the run is not shown to be right even where all of its events are. */
+  /** Reasons why validation is inconclusive even if every event conforms. */
   readonly doubts?: readonly string[];
 }
 
-/** Files of one `run` are one trace, others each their own; `merge` makes one of all. */
+/**
+ * Merges the files of each `run` into one trace. A file without a run name is a trace of its own.
+ * With `merge`, all files become a single trace.
+ */
 export function mergeRecordings(
   recordings: readonly Recording[],
   o: { readonly merge: boolean },
@@ -54,7 +60,7 @@ function merged(recordings: readonly Recording[]): MergedTrace {
   return { name, constants, starts, events: ordered, notes, doubts };
 }
 
-/** An event without an action and without changes is a step of every spec. */
+/** An event without an action and without changes matches any step of any spec. */
 const constrainsStep = ({ actions, changed, partial }: RecordedEvent): boolean =>
   actions.length > 0 || (changed !== undefined && (changed.size > 0 || !partial));
 
@@ -73,7 +79,7 @@ export function unreadArguments(events: readonly RecordedEvent[]): string[] {
   return [`${first.file}:${first.line}: arguments without an action are not compared`];
 }
 
-/** No error: not every process that sends has to record. */
+/** Returns notes rather than errors, because a process may send messages without recording. */
 function unknownSenders(
   recordings: readonly Recording[],
   events: readonly RecordedEvent[],
@@ -89,7 +95,10 @@ function unknownSenders(
   });
 }
 
-/** Each process may know some of the run's constants; two that know one agree on it. */
+/**
+ * Each recording may give some of the run's constants. Recordings that give the same one must
+ * agree.
+ */
 function constantsOf(recordings: readonly Recording[]): Values {
   const table = new ValueTable();
   const all = new Map<string, { readonly value: TlaValue; readonly file: string }>();
@@ -114,7 +123,7 @@ function byClock(a: RecordedEvent, b: RecordedEvent): number {
   return a.process < b.process ? -1 : a.process > b.process ? 1 : a.line - b.line;
 }
 
-/** Two files of one process would be merged in no order that means anything. */
+/** Rejects two recordings of the same process, because they have no meaningful merge order. */
 function assertDistinct(recordings: readonly Recording[]): void {
   const seen = new Map<string, string>();
   for (const { process, file } of recordings) {

@@ -1,4 +1,5 @@
-// Partly observed values. A decoded value keeps each pattern as a record whose only field is its marker.
+// Patterns describe partly observed values. In a decoded value, a pattern is a record whose only
+// field is its marker (`#partial`, `#size` or `#has`).
 
 import { entriesOf, isModelValue, type TlaValue } from '../value/value.ts';
 

@@ -1,7 +1,10 @@
 /**
- * Reads the NDJSON that a recorder wrote. What must hold: any file gives a recording or a
- * UsageError with file and line; memory is bounded by what is good of it; only a last line that a
- * crash tore is passed over, and that is said.
+ * Reads the NDJSON file that a recorder wrote.
+ *
+ * Invariants:
+ * - Any file yields either a recording or a UsageError with file and line.
+ * - Memory use is bounded by the valid part of the file.
+ * - The only lines skipped are those that a crash truncated, and each gets a note.
  */
 import type { Hash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
@@ -18,7 +21,7 @@ import type { Recording } from './recording.ts';
 interface ReadRecording extends ReaderOptions {
   /** The absolute path of a module that maps the file's lines to events. */
   readonly map?: string | undefined;
-  /** Takes every byte that was read: what a cached verdict is known by. */
+  /** Receives every byte that is read, to form the cache key of the verdict. */
   readonly hash?: Hash;
 }
 
@@ -47,7 +50,7 @@ export async function createReader(o: ReadRecording): Promise<EventReader> {
   return o.map === undefined ? new EventReader(o) : new MappedReader(await loadMapping(o.map), o);
 }
 
-/** As UTF-8, also where it was packed by gzip, or saved as UTF-16. */
+/** Yields the file's text as UTF-8, decompressing gzip and converting UTF-16 if necessary. */
 async function* textOf(path: string, { name }: ReadRecording): AsyncIterable<Buffer> {
   const source = createReadStream(path, { highWaterMark: 1 << 18 });
   try {

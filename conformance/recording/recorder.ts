@@ -1,10 +1,12 @@
 /**
- * Records what a program does, one line an action, for `bisim validate`. Light enough for
- * production: it needs no package, and nothing it meets is thrown into the program, unless asked.
+ * Records a program's steps for `bisim validate`, one line per action. It is light enough for
+ * production: it has no dependencies, and throws nothing into the program unless `onError` does.
  *
- * What must hold: a line is written whole by one write, so a crash tears at most the last one; the
- * clock of an event is greater than that of each event that caused it; after an error nothing more
- * is written, because a recording with a hole would accuse the program of what it did not do.
+ * Invariants:
+ * - Each line is written by a single write, so a crash can truncate only the last line.
+ * - An event's clock is greater than the clock of every event that caused it.
+ * - After an error, no further event is written, because a gap in a recording would cause a false
+ *   violation.
  */
 import { closeSync, fstatSync, openSync, readSync, writeSync } from 'node:fs';
 import type { TlaValue } from '../value/value.ts';
@@ -16,18 +18,23 @@ export interface Clock {
   time: number;
 }
 
-/** What came before the next event of a clock, beside the last one of who records it. */
+/**
+ * The causal predecessors of the next event on a clock, apart from its recorder's previous event.
+ */
 interface Before {
-  /** Clocks of messages whose sender is not known. */
+  /** The clock values of messages from unknown senders. */
   readonly heard: Set<number>;
-  /** The latest clock of each other process. */
+  /** The latest clock value received from each other process. */
   readonly heardFrom: Map<string, number>;
   last?: { readonly process: string; readonly time: number };
 }
 
-/** Recorders that share a clock know of each other's events. */
+/** Keyed by clock, so that recorders that share a clock also order each other's events. */
 const beforeNext = new WeakMap<Clock, Before>();
-/** Beyond, the oldest are forgotten: an event that so many messages led to waits for the later ones. */
+/**
+ * The limit on clock values from unknown senders per event. Beyond it the oldest are dropped, and
+ * the event is ordered only after the remaining ones.
+ */
 const heardMax = 64;
 
 /** TLA+ values keyed by parameter, variable or constant name. */
@@ -97,13 +104,14 @@ const version = 1;
 const tailBytes = 1 << 20;
 const newline = 10;
 /**
- * A process that ended may have sent later clocks than that of its last line: those of messages it
- * had. One that goes on in its file begins beyond them all, or its events would pass for what those
- * messages told of. Not further than need be: clocks may be recorded too, as integers of 32 bits.
+ * How far a restarted process advances its clock beyond the last line of its file. Before it
+ * exited, it may have received and passed on higher clock values than it recorded. Its new events
+ * must exceed them all, or they would seem to precede those messages. The gap is kept small because
+ * programs may also record clock values as 32-bit integers.
  */
 const beyondSent = 2 ** 20;
 
-/** What the end of an existing file tells: is its last line whole, and how late was it? */
+/** Reads the end of an existing file: whether its last line is torn, and its last clock value. */
 function readTail(fd: number): { torn: boolean; time: number; size: number } {
   const { size } = fstatSync(fd);
   const bytes = Buffer.alloc(Math.min(size, tailBytes));
@@ -121,7 +129,10 @@ function readTail(fd: number): { torn: boolean; time: number; size: number } {
   return { torn, time: 0, size };
 }
 
-/** Those with gathered lines: a run that ends without `close()` would pass by its beginning alone. */
+/**
+ * Recorders with buffered lines. They are flushed at exit, because otherwise a run that ends
+ * without `close()` would be validated only up to its last flush.
+ */
 const unwritten = new Set<Recorder>();
 let isListening = false;
 
@@ -161,7 +172,7 @@ class FileRecorder implements Recorder {
       const constants = o.constants === undefined ? {} : { constants: encoded(o.constants) };
       const facts = { ...header, ...run, clock: this.#clock.time, ...state, ...constants };
       const line = JSON.stringify(facts);
-      // A torn last line of a crashed run ends here, and does not swallow the header.
+      // Terminates a torn last line from a crashed run, so that the header starts on its own line.
       this.#write(`${torn ? '\n' : ''}${line}\n`);
     });
   }
@@ -225,7 +236,10 @@ class FileRecorder implements Recorder {
     this.#closeFile();
   }
 
-  /** What led to the next event: messages, and what another recorder of this clock wrote. */
+  /**
+   * Returns and clears the next event's predecessors: received messages, and the last event of
+   * another recorder that shares this clock.
+   */
   #takeHeard(): { heard?: number[]; heardFrom?: Record<string, number> } {
     const { heard, heardFrom, last } = this.#before;
     const { process } = this.#o;
@@ -259,7 +273,7 @@ class FileRecorder implements Recorder {
     this.#bytes += bytes.length;
   }
 
-  /** Whatever goes wrong in `step` ends the recording, and leaves the program alone. */
+  /** Runs `step`. An exception stops the recording instead of reaching the program. */
   #guarded(step: () => void): void {
     try {
       step();
@@ -271,7 +285,9 @@ class FileRecorder implements Recorder {
     }
   }
 
-  /** Says in the file, where it still can, that the recording is not all that happened. */
+  /**
+   * Writes a marker that the recording is incomplete, if the file is still writable, and closes it.
+   */
   #stop(reason: string): void {
     const fd = this.#fd;
     if (fd === undefined) return;
@@ -280,7 +296,7 @@ class FileRecorder implements Recorder {
     try {
       writeSync(fd, `${text}${JSON.stringify({ bisim: 'stopped', reason })}\n`);
     } catch {
-      // The disk is full or gone: the end of the file will look torn, which is true.
+      // The disk is full or unavailable, so the file is left truncated, without the marker.
     }
     this.#closeFile();
   }

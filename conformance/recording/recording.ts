@@ -1,8 +1,10 @@
-/** A recording as read: what a program says it did, each event with its place in the file. */
+/**
+ * The types of a parsed recording: the events that a program reported, each with its file and line.
+ */
 import type { TlaValue } from '../value/value.ts';
 import type { PartChange } from './change.ts';
 
-/** What an event says of one variable: its new value, or changes of its parts. */
+/** The change that an event reports for one variable: its new value, or partial updates. */
 export type RecordedChange =
   | { readonly kind: 'is'; readonly value: TlaValue }
   | { readonly kind: 'parts'; readonly parts: readonly PartChange[] };
@@ -30,14 +32,17 @@ export interface RecordedEvent {
   readonly actions: readonly string[];
   /** One set of arguments shared by all actions, or one set per action. */
   readonly args: readonly Values[];
-  /** Arguments that the action does not take are ignored: Quint reports every pick of a step. */
+  /**
+   * If set, arguments that the action does not take are ignored, because Quint reports every
+   * nondeterministic pick of a step.
+   */
   readonly hasSpareArgs?: boolean;
   /** Undefined if the event does not constrain the variables. */
   readonly changed: ReadonlyMap<string, RecordedChange> | undefined;
   readonly partial: boolean;
 }
 
-/** What the variables were at the start, and where that stands. */
+/** The initial values of the variables, and the file and line that give them. */
 export interface RecordedStart {
   readonly file: string;
   readonly line: number;
@@ -50,12 +55,12 @@ export interface Recording {
   readonly file: string;
   readonly process: string;
   readonly run: string | undefined;
-  /** What the spec's constants are in this run, where its cfg does not say. */
+  /** The values of the spec's constants in this run, where they differ from the cfg. */
   readonly constants: Values;
   readonly start: RecordedStart | undefined;
   readonly events: readonly RecordedEvent[];
-  /** What a reader should know: a torn last line, a recorder that stopped. */
+  /** Remarks for the user, for example that a line was truncated or that the recorder stopped. */
   readonly notes: readonly string[];
-  /** Why the run is not shown to be right even where all of its events are. */
+  /** Reasons why validation is inconclusive even if every event conforms. */
   readonly doubts?: readonly string[];
 }

@@ -1,6 +1,6 @@
 /**
- * A trace of states (ITF, or our own lines of JSON) as a recording: each state is what an event left
- * behind, and the first is the start.
+ * Converts a trace of states (ITF or Bisim's NDJSON) into a recording. The first state becomes the
+ * start, and each later state becomes an event that sets the variables to its values.
  */
 import type { NamedTrace } from '../graph/traces/traceFile.ts';
 import { UsageError } from '../sources/usageError.ts';
@@ -49,7 +49,10 @@ export function stateRecording(
   return { file, process: file, run: undefined, constants, start, events, notes };
 }
 
-/** Gives a mapping each state as JSON in the form of its own results, so `JSON.parse` is the identity. */
+/**
+ * Passes each state to a mapping as JSON in the format of the mapping's own results, so that
+ * `JSON.parse` is the identity mapping.
+ */
 export function mappedStateRecording(
   trace: NamedTrace,
   reader: EventReader,

@@ -1,4 +1,7 @@
-/** Collects the names of ignored fields: a misplaced or misspelt field silently weakens the check. */
+/**
+ * Collects the names of ignored fields, because a misplaced or misspelt field silently weakens the
+ * check.
+ */
 const namesMax = 50;
 const nameLengthMax = 60;
 
@@ -6,7 +9,7 @@ export class UnreadFields {
   readonly #names = new Set<string>();
   #hasMore = false;
 
-  /** `where` is shown after the name, for fields that are not an event's own. */
+  /** `where` is printed after the name, for fields that are not at the top level of an event. */
   add(json: object, known: readonly string[], where = ''): void {
     for (const name of Object.keys(json)) {
       if (known.includes(name)) continue;
