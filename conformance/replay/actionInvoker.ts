@@ -1,6 +1,6 @@
 /**
- * What the code can do in one state: each action with each combination of constant arguments, and
- * with each choice the binding offers, none of them filtered beforehand.
+ * Calls a pure binding's actions in a given state: each action with each combination of constant
+ * arguments and each choice that the binding offers, whether or not the model enables the call.
  */
 import type { EdgeLabel } from '../graph/graph.ts';
 import type { TlaValue } from '../value/value.ts';
@@ -14,10 +14,10 @@ import {
 } from '../binding/binding.ts';
 import type { ParameterNames } from '../spec/parameterNames.ts';
 
-/** Called with each state an action can lead to, until it returns true. */
+/** Called with each state that an action can lead to. Returning true stops the iteration. */
 export type Visit<S> = (result: S, choice: unknown) => boolean | void;
 
-/** What of a binding was running. */
+/** The function of a binding that was running. */
 export type During =
   | 'init'
   | 'decode'
@@ -30,14 +30,14 @@ export type During =
   | 'observe'
   | 'stop';
 
-/** Thrown around what a binding threw, to say what it was doing. */
+/** Wraps an exception from a binding, and records which of its functions threw. */
 export class Thrown extends Error {
   readonly during: During;
   readonly choice: unknown;
 
   constructor(during: During, cause: unknown, choice?: unknown) {
     super(cause instanceof Error ? cause.message : String(cause), { cause });
-    this.name = 'Thrown';
+    this.name = 'BindingCallError';
     this.during = during;
     this.choice = choice;
   }
@@ -60,7 +60,7 @@ export class ActionInvoker<S> {
   private readonly binding: Binding<S>;
   private readonly parameterNames: ParameterNames;
   private readonly constants: Constants;
-  /** How often an action of the code was called. */
+  /** The number of calls to the code's actions so far. */
   count = 0;
 
   constructor(o: {
@@ -75,7 +75,7 @@ export class ActionInvoker<S> {
     for (const label of o.labels) this.add(label);
   }
 
-  /** Adds a label when it is first seen. */
+  /** Returns the label's index, and registers the label when it is first seen. */
   numberOf(label: EdgeLabel): number {
     let number = this.numbers.get(label);
     if (number === undefined) this.numbers.set(label, (number = this.add(label)));
@@ -97,7 +97,7 @@ export class ActionInvoker<S> {
     return (this.calls[label] as Call<S>).args;
   }
 
-  /** Visits each result of that label in `state`. Throws `Thrown` where the binding throws. */
+  /** Visits each result of the label's action in `state`. Throws `Thrown` if the binding throws. */
   visit(state: S, label: number, visit: Visit<S>): void {
     const call = this.calls[label] as Call<S>;
     if (call.choices === undefined) {
@@ -124,14 +124,14 @@ export class ActionInvoker<S> {
     }
     if (result === undefined) return false;
     if (!Array.isArray(result)) return visit(result as S, choice) === true;
-    // Undefined among several outcomes: that one is not possible.
+    // An undefined element stands for an outcome that is not possible.
     return (result as readonly (S | undefined)[]).some(
       (each) => each !== undefined && visit(each, choice) === true,
     );
   }
 }
 
-/** Runs one function of a binding, and wraps what it throws. */
+/** Runs one function of a binding, and wraps any exception in `Thrown`. */
 export function attempt<T>(during: During, work: () => T): T {
   try {
     return work();
@@ -140,7 +140,7 @@ export function attempt<T>(during: During, work: () => T): T {
   }
 }
 
-/** An ignored action: its label keeps its number, and nothing runs. */
+/** Replaces an ignored action, so that its label keeps its index but no code runs. */
 const notRun = (): undefined => undefined;
 
 export function own<V>(record: Readonly<Record<string, V>>, key: string): V | undefined {
@@ -155,7 +155,7 @@ function boundAction<S>(binding: Binding<S>, name: string): BoundAction<S> {
   return action;
 }
 
-/** An edge's arguments by the names of the spec's parameters. */
+/** Returns an edge's arguments, keyed by the spec's parameter names. */
 export function namedArguments(
   label: EdgeLabel,
   names: readonly string[] | undefined,

@@ -1,6 +1,6 @@
 /**
- * Groups failures by their likely cause, because one bug fails in many states and in both directions.
- * Each failure is in one group, and the first of a group is one of its shortest.
+ * Groups failures by their likely cause, because one bug fails in many states, both as a missing
+ * and as a forbidden step. Each failure belongs to exactly one group.
  */
 interface Grouped {
   readonly kind: string;
@@ -10,7 +10,7 @@ interface Grouped {
 }
 
 export interface Cause<F extends Grouped> {
-  /** The one to show. */
+  /** The failure to display: one with the shortest path. */
   readonly first: F;
   readonly failures: readonly F[];
 }

@@ -1,6 +1,7 @@
 /**
- * Negative controls that do not depend on the project: TLC must reject a spec whose invariant, action
- * property and liveness fail, and the history checker a stale read. Otherwise the run fails.
+ * Negative controls that do not depend on the project. TLC must reject a spec whose invariant,
+ * action property and liveness property are false, and the history checker must reject a stale
+ * read. Otherwise the run fails.
  */
 import { Cache } from '../sources/cache.ts';
 import { kv } from '../history/models/kv.ts';
@@ -29,7 +30,7 @@ BackProp == []<>(x = 0)
 ====
 `;
 
-/** Each property with what TLC must say it is. */
+/** Each property, with the kind of violation that TLC must report for it. */
 const cases = [
   { line: 'INVARIANT SmallInv', kind: 'invariant' },
   { line: 'PROPERTY StillProp', kind: 'action-property' },
@@ -72,11 +73,11 @@ async function rejects(
   // A search that was interrupted has neither accepted nor rejected the spec.
   tools.signal.throwIfAborted();
   const rejected = result.verdict === 'violation' && result.kind === kind;
-  const said = rejected ? '' : `: TLC says ${result.verdict}, ${result.message ?? 'nothing more'}`;
+  const said = rejected ? '' : `: TLC says ${result.verdict}, ${result.message ?? 'no message'}`;
   return { check: 'TLC', what: `a spec with ${line}${said}`, rejected };
 }
 
-/** A read that began after a write had ended, and did not see it. */
+/** A read that began after a write had completed, but did not see it. */
 function staleRead(): NegativeControl {
   const put: Operation = {
     process: 1,

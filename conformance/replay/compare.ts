@@ -1,6 +1,6 @@
 /**
- * The comparison of code with its model. Every driver and strategy reports a mismatch through these
- * functions, so one bug has one kind and one text in every mode.
+ * Compares code with its model. Every driver and strategy reports a mismatch through these
+ * functions, so a bug has the same kind and text in every mode.
  *
  * - `missing`: the model has an edge, and no result of the code's action matches its target.
  * - `forbidden`: the code has a result, and no edge with its label leads there.
@@ -37,7 +37,7 @@ export interface Rejection {
   readonly summary: string;
   readonly label?: EdgeLabel | undefined;
   readonly choice?: unknown;
-  /** The states that the code showed. The report uses the one nearest to the model's. */
+  /** The states observed in the code. The report uses the one nearest to the model's. */
   readonly rows?: readonly Int32Array[];
   /** The node whose state was expected. */
   readonly expected?: number;
@@ -49,9 +49,9 @@ export interface Rejection {
   readonly error?: NonNullable<FailureReport['error']>;
 }
 
-/** Ends the path under way. */
+/** Thrown to end the current path at a failed step. */
 export class Rejected extends Error {
-  override readonly name = 'Rejected';
+  override readonly name = 'RejectionError';
 
   constructor(readonly rejection: Rejection) {
     super(rejection.summary);
@@ -60,7 +60,7 @@ export class Rejected extends Error {
 
 type Values = Pick<StateGraph, 'values'>;
 
-/** `rows` are the results that the code has instead. A trace may not name the step's `label`. */
+/** `rows` are the code's actual results. `label` is undefined if a trace does not name the step. */
 export function missingStep(
   values: Values,
   label: EdgeLabel | undefined,
@@ -88,7 +88,7 @@ interface CodeStep {
   readonly row: Int32Array;
   /** Whether the model enables the same call. */
   readonly isEnabled: boolean;
-  /** Running code reported a step and shows the same state as before. */
+  /** Running code reported a step, but its observed state did not change. */
   readonly isIdle?: boolean;
 }
 

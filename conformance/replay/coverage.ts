@@ -1,15 +1,19 @@
 /**
- * Which edges of a graph the code has taken: per action, per combination of arguments, one by one.
+ * Tracks which edges of a graph the code has taken: per action, per label (an action with its
+ * arguments) and per edge.
  */
 import { type EdgeLabel, edgeSource, type StateGraph } from '../graph/graph.ts';
 
 export interface ActionCoverage {
   readonly action: string;
-  /** Edges of the graph with that action. */
+  /** The number of edges with this action. */
   readonly edges: number;
-  /** Those the code took. */
+  /** The number of those edges that the code took. */
   readonly replayed: number;
-  /** The binding says that the code does not have it: its edges were not run. */
+  /**
+   * Set if the binding declares that the code does not implement the action, so its edges were not
+   * run.
+   */
   readonly ignored?: true;
 }
 
@@ -24,12 +28,12 @@ export interface UncoveredEdge {
   readonly label: string;
 }
 
-/** `Accept("r1", 2)`. */
+/** Formats a label of the graph, for example `Accept("r1", 2)`. */
 export function labelText(graph: StateGraph, label: number): string {
   return callText(graph, graph.labels[label]!);
 }
 
-/** The same for a label that need not belong to a graph. */
+/** Formats a label that need not belong to a graph. */
 export function callText(values: Pick<StateGraph, 'values'>, label: EdgeLabel): string {
   const { action, args } = label;
   return args.length === 0 ? action : `${action}(${argumentTexts(values, label).join(', ')})`;
@@ -42,7 +46,7 @@ export function argumentTexts({ values }: Pick<StateGraph, 'values'>, label: Edg
 export const neverEnabled = (action: string, scope = 'this model'): string =>
   `${action}: never enabled in ${scope}, so its code was not tested`;
 
-/** By label: 1 if its action is ignored. */
+/** Returns an array indexed by label, with 1 if the label's action is ignored. */
 export function ignoredLabels({ labels }: StateGraph, ignored: readonly string[] = []): Uint8Array {
   return Uint8Array.from(labels, ({ action }) => Number(ignored.includes(action)));
 }
@@ -50,7 +54,7 @@ export function ignoredLabels({ labels }: StateGraph, ignored: readonly string[]
 /** Records which edges the code has taken. */
 export class EdgeCoverage {
   private readonly graph: StateGraph;
-  /** By edge: 1 where the code took it. */
+  /** Indexed by edge: 1 if the code took it. */
   readonly taken: Uint8Array;
   replayed = 0;
   private readonly ignored: ReadonlySet<string>;
@@ -71,7 +75,7 @@ export class EdgeCoverage {
     return this.taken[edge] === 1;
   }
 
-  /** Per label of the graph, also of labels that no edge has. */
+  /** Returns the coverage of every label of the graph, including labels without edges. */
   labels(): LabelCoverage[] {
     const { labels, edgeLabel, edgeCount } = this.graph;
     const edges = new Int32Array(labels.length);
@@ -89,7 +93,9 @@ export class EdgeCoverage {
     }));
   }
 
-  /** Per action of `actions`, in that order, also of actions that no edge has. */
+  /**
+   * Returns the coverage per action, in the order of `actions` and including actions without edges.
+   */
   actions(actions: Iterable<string>): ActionCoverage[] {
     const sums = new Map<string, { edges: number; replayed: number }>();
     for (const action of actions) sums.set(action, { edges: 0, replayed: 0 });
@@ -106,18 +112,18 @@ export class EdgeCoverage {
     }));
   }
 
-  /** Takes in what another run of the same graph covered. */
+  /** Adds the edges that another run on the same graph covered. */
   merge(taken: Uint8Array): void {
     for (let edge = 0; edge < taken.length; edge += 1) if (taken[edge] === 1) this.cover(edge);
   }
 
-  /** Edges of actions that the binding ignores. */
+  /** The number of edges whose action the binding ignores. */
   get ignoredEdges(): number {
     if (this.ignored.size === 0) return 0;
     return this.actions([]).reduce((sum, each) => sum + (each.ignored ? each.edges : 0), 0);
   }
 
-  /** Labels of edges that the code did not take, each once, up to `limit` of them. */
+  /** Returns up to `limit` distinct labels of edges that the code did not take. */
   uncoveredLabels(limit: number): string[] {
     const { edgeCount, edgeLabel } = this.graph;
     const found = new Set<number>();
@@ -126,7 +132,7 @@ export class EdgeCoverage {
     return [...found].sort((a, b) => a - b).map((label) => labelText(this.graph, label));
   }
 
-  /** Up to `limit` edges that the code did not take. */
+  /** Returns up to `limit` edges that the code did not take. */
   uncovered(limit: number): UncoveredEdge[] {
     const { edgeCount, edgeLabel, edgeTarget } = this.graph;
     const found: UncoveredEdge[] = [];

@@ -28,13 +28,22 @@ export interface DriverOptions {
   readonly constants: Constants;
   /** Keys: all actions of the spec. Values: the names of their parameters, in order. */
   readonly parameterNames: ParameterNames;
-  /** The cfg has an ACTION_CONSTRAINT: nodes without out-edges lie on the bound. */
+  /**
+   * Set if the cfg has an ACTION_CONSTRAINT. Nodes without outgoing edges then lie on the bound and
+   * were not expanded.
+   */
   readonly boundedLeaves?: boolean;
   /** All labels of the model. Needed if a trace omits an action or its arguments. */
   readonly labels?: readonly EdgeLabel[];
-  /** Also calls the actions that the model disables. Default: true, but never on a trace. */
+  /**
+   * Also calls ("offers") the actions that the model disables, to check that the code refuses them.
+   * Default: true, but never on a trace.
+   */
   readonly offers?: boolean;
-  /** By node: 1 once a tour has called its disabled actions. Several runs may share the array. */
+  /**
+   * Indexed by node: 1 once a tour has called its disabled actions. Several runs may share the
+   * array.
+   */
   readonly offered?: Uint8Array;
   /** Lets a tour of pure code resume from a state that an earlier tour has checked. */
   readonly resumesTours?: boolean;
@@ -47,7 +56,7 @@ export interface DriverOptions {
 /** A call after the last step of a path. The code must refuse it, or reach an allowed state. */
 export interface Probe {
   readonly label: EdgeLabel;
-  /** Rows of the trace's values. */
+  /** The states that the call may reach, as rows of IDs in the trace's value table. */
   readonly allowed: readonly Int32Array[];
 }
 
@@ -59,7 +68,7 @@ export interface PathResult {
   readonly verdict: 'ok' | 'violation' | 'diverged' | 'unknown';
   /** The number of steps that the code took. */
   readonly steps: number;
-  /** What clients saw, in order, up to the failing step if there is one. */
+  /** The client-visible events, in order, up to the failing step if there is one. */
   readonly events: readonly HistoryEvent[];
   readonly failure?: Failure;
 }
@@ -72,14 +81,16 @@ export interface Driver {
   readonly instancesMax: number;
   /** Whether strategies should call `Execution.checkDisabled`. */
   readonly offers: boolean;
-  /** Whether a state of the code stays usable after a step from it, so that going back is free. */
+  /**
+   * Whether a state of the code stays usable after a step from it, so that backtracking is free.
+   */
   readonly hasImmutableStates: boolean;
   readonly isStopped: boolean;
   /** The code has crashed or hung in a way that makes further paths pointless. */
   readonly isBroken: boolean;
   /** Makes a new instance take exactly this path. */
   follow(path: Path, probe?: Probe): Awaitable<PathResult>;
-  /** The same for a trace, which does not say what else the model allows. */
+  /** Like `follow`, but for a trace, which does not say what else the model allows. */
   followTrace(trace: Trace, probe?: Probe): Awaitable<PathResult>;
   /** Starts an instance at an initial node, lets `steer` choose its steps, and stops it. */
   execute(start: number, steer: (execution: Execution) => Promise<void>): Promise<PathResult>;
@@ -89,7 +100,7 @@ export interface Driver {
   release(): void;
 }
 
-/** A state of the code. */
+/** An observed state of the code. */
 export interface Observation {
   readonly row: Int32Array;
   /** The action that the code reported, if it has several outcomes. */
@@ -99,17 +110,18 @@ export interface Observation {
 }
 
 /**
- * Calls that do not consult the graph, for a model that is evaluated on demand. The caller decides
- * `missing` and `forbidden` (`compare.ts`). Any other failure throws, and `execute` reports it.
+ * Calls that do not consult the graph, for a model that is evaluated on demand. The caller detects
+ * `missing` and `forbidden` steps (`compare.ts`). Any other failure throws, and `execute` reports
+ * it.
  */
 export interface CodeCalls {
   /** Replaces `checkInitial`. */
   initialStates(): Awaitable<readonly Observation[]>;
-  /** A key for each way to make this call that needs an instance of its own. */
+  /** Returns a key for each way to make this call that needs an instance of its own. */
   choiceKeys(label: EdgeLabel): Awaitable<readonly string[]>;
   /**
-   * Empty if the code refuses. The results end with the first that shows `wanted`. Unless states are
-   * immutable, `from` must be the latest one.
+   * Makes the call and returns its results, up to the first that equals `wanted`. The list is empty
+   * if the code refuses. Unless states are immutable, `from` must be the latest observation.
    */
   results(
     from: Observation,
@@ -120,9 +132,13 @@ export interface CodeCalls {
   decode?(state: ModelState): Observation | undefined;
 }
 
-/** One instance of the code on its way through the graph. A mismatch throws, and ends `execute`. */
+/**
+ * One instance of the code as it moves through the graph. A mismatch throws, which ends `execute`.
+ */
 export interface Execution extends CodeCalls {
-  /** If the code obeys the model, its node is among these. A growing graph renumbers them. */
+  /**
+   * If the code conforms, it is at one of these nodes. A graph that grows on demand renumbers them.
+   */
   nodes: Nodes;
   /** Whether the code may refuse what the model allows. */
   readonly mayDecline: boolean;
@@ -132,9 +148,14 @@ export interface Execution extends CodeCalls {
   checkRequestedStart?(): boolean;
   /** Checks that the code refuses everything that the model disables here. */
   checkDisabled(): Awaitable<unknown>;
-  /** Calls the action of `edge`. `order` says in which order to try that many choices. */
+  /**
+   * Calls the action of `edge`. `order(count)` returns the order in which to try `count` choices.
+   */
   take(edge: number, order: (count: number) => readonly number[]): Awaitable<Step>;
-  /** Lets a driver batch a later step. Returns where it must lead, if the model determines that. */
+  /**
+   * Declares a future step, so that the driver can batch it. Returns the nodes that the step must
+   * lead to, if the model determines them.
+   */
   announce?(nodes: Nodes, step: PlannedStep): Nodes | undefined;
   /**
    * Begins a call and leaves it open, so that others can overlap it. The caller judges the results.
@@ -160,9 +181,9 @@ export type Step =
   { readonly edges: readonly number[]; readonly choiceIndex?: number } | 'declined' | 'ruled-out';
 
 export interface PlannedStep {
-  /** Whether the disabled actions are offered first. */
+  /** Whether the disabled actions are called first, to check that the code refuses them. */
   readonly offers: boolean;
-  /** Negative at the end. */
+  /** The edge to take, or a negative number at the end of the path. */
   readonly edge: number;
 }
 
@@ -193,7 +214,7 @@ export function driverFor(graph: StateGraph, binding: CodeBinding, options: Driv
   return new (adapterOf(binding) ? AdapterDriver : RunningDriver)(graph, binding, options);
 }
 
-/** What the code allows, as far as it must be known before there is a graph to drive it on. */
+/** The properties of a binding that must be known before a graph and a driver exist. */
 interface Capabilities {
   /** A state stays usable after a step from it, and nothing is left running. */
   readonly hasImmutableStates: boolean;
@@ -214,7 +235,10 @@ export function capabilitiesOf(binding: CodeBinding): Capabilities {
   return { hasImmutableStates: false, refines: refines === true, overlaps, isSeeded, instancesMax };
 }
 
-/** A behaviour does not say what else the model allows, so correct code that leaves it would fail. */
+/**
+ * Rejects simulation for code that refines its spec. A simulated behaviour does not say what else
+ * the model allows, so correct code that departs from it would fail.
+ */
 export function refuseSimulationIfRefining(binding: CodeBinding): void {
   if (!capabilitiesOf(binding).refines) return;
   throw new UsageError(

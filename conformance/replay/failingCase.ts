@@ -1,4 +1,7 @@
-/** A failing path of a graph, with the call at its end: running it alone, shrinking it and saving it. */
+/**
+ * Reruns, shrinks and saves a failing case: a path through the graph, optionally followed by one
+ * more call (the probe).
+ */
 import { edgeSource, type StateGraph } from '../graph/graph.ts';
 import { pathTree } from '../graph/tour.ts';
 import { edgesOf, targets } from './compare.ts';
@@ -37,8 +40,9 @@ export function caseRunner({ graph, binding, options }: CaseContext): RunCase {
 }
 
 /**
- * The call at the end, and where the model lets it lead. Running code with hidden variables may be
- * at the end of any path that looks like the case's, so the successors of all of them are allowed.
+ * Returns the case's final call, with the states that the model allows it to reach. Running code
+ * with hidden variables may be at the end of any path that looks like the case's, so the successors
+ * of all such paths are allowed.
  */
 export function probeOf(
   graph: StateGraph,
@@ -71,7 +75,7 @@ function endOf(graph: StateGraph, { start, edges }: FailingCase): number {
   return last === undefined ? start : graph.edgeTarget[last]!;
 }
 
-/** The failure with the trace that reproduces it. */
+/** Returns the failure together with the trace that reproduces it. */
 export function savedCase(
   { graph, binding, options }: CaseContext,
   { failure, failing }: Found,
@@ -83,7 +87,7 @@ export function savedCase(
   return { failure: { ...failure, failing }, trace, steps: failing.edges.length, foundSteps };
 }
 
-/** `watched` adapts the runner to a failure that is detected outside the path's own calls. */
+/** `watched` wraps the runner, for a failure that is detected outside the path's own calls. */
 export async function shrinkFailure(
   context: CaseContext,
   failure: Failure,
@@ -96,8 +100,8 @@ export async function shrinkFailure(
   const run = watched(caseRunner(context));
   const small = await shrinkCase(context.graph, { failure, failing }, run, signal);
   if (small === undefined) return { failure: isStopped() ? failure : notReproduced(failure) };
-  // An adapter serves many paths, so the cause may be state that earlier ones left behind. A crash or
-  // a hang has already been repeated in a new process.
+  // An adapter process serves many paths, so the cause may be state left behind by earlier ones. A
+  // crash or a hang has already been repeated in a new process.
   const adapter = adapterOf(context.binding);
   if (adapter !== undefined && !adapter.isBroken) {
     await adapter.restart();
@@ -133,7 +137,7 @@ export async function shrinkCase(
     for (let isCut = true; isCut;)
       isCut = await shrinker.adoptFirst(withoutCycle(graph, shrinker.best));
   }
-  // A shortest path leads to the same state, but often another state fails too.
+  // The steps above keep the failing state, but often a shorter path to another state fails too.
   await shrinker.dropSteps(
     ({ edges }) => edges.length,
     (failing, from, count) => withSteps(graph, failing, failing.edges.toSpliced(from, count)),
@@ -149,7 +153,7 @@ function onShortestPath(graph: StateGraph, failing: FailingCase): FailingCase | 
   return { ...failing, start: path.start, edges: [...path.edges, ...(isProbed ? [] : [last])] };
 }
 
-/** The case without each of its cycles, the longest first. */
+/** Yields the case with one cycle removed, for each cycle, the longest first. */
 function* withoutCycle(graph: StateGraph, failing: FailingCase): Generator<FailingCase> {
   const nodes = [failing.start, ...failing.edges.map((edge) => graph.edgeTarget[edge]!)];
   const cycles = nodes
@@ -160,7 +164,7 @@ function* withoutCycle(graph: StateGraph, failing: FailingCase): Generator<Faili
     yield { ...failing, edges: failing.edges.toSpliced(from, length) };
 }
 
-/** Takes steps with the labels of these edges in turn, and skips those that are not enabled. */
+/** Builds a path with the labels of these edges, in order, skipping labels that are not enabled. */
 function withSteps(
   graph: StateGraph,
   failing: FailingCase,

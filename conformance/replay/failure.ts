@@ -1,6 +1,7 @@
 /**
- * What went wrong, so that one can see why: the shortest way there, what differs, what the model
- * does allow. All values are TLA+ text, so a failure is plain JSON and survives the run.
+ * The types that describe a replay failure: the shortest path to it, how code and model differ, and
+ * what the model allows instead. All values are TLA+ text, so a failure is plain JSON and can be
+ * stored.
  */
 import type { PartDifference, VariableDifference } from '../value/rowDifference.ts';
 import type { NamedArgument, StateText, StepText } from '../value/stepText.ts';
@@ -8,21 +9,23 @@ import { withText } from './failureText.ts';
 import type { OverlapReport } from './overlap/overlapReport.ts';
 
 export type FailureKind =
-  /** The model can, the code cannot. */
+  /** The model can take a step that the code cannot. */
   | 'missing'
-  /** The code can, the model cannot. */
+  /** The code can take a step that the model cannot. */
   | 'forbidden'
-  /** The initial states are not the same. */
+  /** The initial states of code and model differ. */
   | 'init'
   /** The binding, or the code behind it, threw. */
   | 'threw'
-  /** What decode makes of a model state is viewed as another one, or the view is no TLA+ value. */
+  /**
+   * Decoding a model state and viewing it gives a different state, or the view is not a TLA+ value.
+   */
   | 'view'
-  /** An action changed the state it was given. */
+  /** An action mutated its input state. */
   | 'mutated'
   /** An action, called twice in one state, gave different results. */
   | 'unstable'
-  /** A subject that runs did not answer in time. */
+  /** Running code did not respond in time. */
   | 'no-answer'
   /** A guided walk reached a state in which the model violates its own cfg. */
   | 'model'
@@ -32,47 +35,53 @@ export type FailureKind =
 export interface FailureStep extends Required<StepText> {
   readonly label: string;
   readonly choice?: string;
-  /** What the step changed: `code` is the value after it, `model` the value before it. */
+  /**
+   * The changes that the step made. `code` is the value after the step, and `model` the value
+   * before.
+   */
   readonly changes: readonly PartDifference[];
-  /** The same for hidden variables, which only the model has. */
+  /** The changes to hidden variables, which only the model has. */
   readonly hiddenChanges?: readonly PartDifference[];
 }
 
-/** The failing case in numbers of the graph: what is shrunk, kept, and run again. */
+/** A failing path as node and edge numbers of the graph, which can be shrunk, saved and rerun. */
 export interface FailingCase {
   readonly start: number;
   readonly edges: readonly number[];
-  /** The label that was asked for in the last state, where it is no step of the model. */
+  /** The label that was called in the last state, if that call is not a step of the model. */
   readonly probe?: number;
 }
 
 export interface FailureReport {
   readonly kind: FailureKind;
-  /** One sentence. */
+  /** A one-sentence description. */
   readonly summary: string;
   readonly action?: string;
   readonly args?: readonly NamedArgument[];
   readonly choice?: string;
-  /** Number of the node it happened in; in a behaviour, of the step. */
+  /**
+   * The graph node at which the failure occurred. On a path or trace, `step` is the failing step's
+   * number.
+   */
   readonly node?: number;
   readonly step?: number;
   readonly initial?: StateText;
-  /** From `initial` to where it happened; left out where no initial state leads there. */
+  /** The steps from `initial` to the failure. Absent if no initial state leads there. */
   readonly path?: readonly FailureStep[];
-  /** The state it happened in. */
+  /** The state in which the failure occurred. */
   readonly state?: StateText;
-  /** What the code shows after the step, where it took one. */
+  /** The code's state after the step, if the code took one. */
   readonly after?: StateText;
   readonly differences: readonly VariableDifference[];
-  /** What the `model` side of the differences is. */
+  /** Describes which state the `model` side of the differences refers to. */
   readonly comparedWith?: string;
-  /** Steps of the model that lead exactly where the code's step led. */
+  /** Other steps of the model that lead to exactly the state that the code reached. */
   readonly alike?: readonly string[];
-  /** What the model allows in that state. */
+  /** The calls that the model enables in that state. */
   readonly enabled?: readonly string[];
-  /** What the code was asked to do there and refused. */
+  /** The calls that the code refused in that state. */
   readonly refused?: readonly string[];
-  /** Calls that were begun together, if the failure involves any. */
+  /** The overlapping calls, if the failure involves any. */
   readonly overlap?: OverlapReport;
   /** The guards of the action that are false in that state. */
   readonly falseGuards?: readonly string[];
@@ -91,10 +100,13 @@ export interface FailureCount {
   readonly count: number;
 }
 
-/** Of one kind and action more are counted, not kept: the others should be seen too. */
+/**
+ * The number of failures retained per kind and action. The rest are only counted, to leave room for
+ * different failures.
+ */
 const sameMax = 3;
 
-/** Keeps the first failures and counts the rest. */
+/** Retains the first failures and counts the rest. */
 export class FailureLog {
   readonly failures: Failure[] = [];
   total = 0;
@@ -105,7 +117,7 @@ export class FailureLog {
     this.max = max;
   }
 
-  /** `report` is called only where the failure is kept: it may be costly. */
+  /** `report` may be expensive, so it is called only if the failure is retained. */
   add(kind: FailureKind, action: string | undefined, report: () => FailureReport): void {
     this.total += 1;
     const key = `${kind} ${action ?? ''}`;
@@ -121,7 +133,10 @@ export class FailureLog {
   }
 }
 
-/** The same case with what was asked for at its end: an edge of the model, or a label it lacks. */
+/**
+ * Extends the failing case with its last attempted step: an edge of the model, or a label that has
+ * no such edge.
+ */
 export function asking(
   place: Partial<FailureReport>,
   asked: { readonly edge: number } | { readonly probe: number },
@@ -142,7 +157,10 @@ export const missingInitialState =
 /** In the bundle, replay is part of the chunks `tasks` and `runShard` (rolldown.config.js). */
 const replayFrame = /[\\/](conformance[\\/]replay[\\/]|dist[\\/]quick[\\/](tasks|runShard)-)/;
 
-/** What was thrown, with the frames of the code and its binding, not those of replay. */
+/**
+ * Returns an exception's message and stack, with the frames of the code and its binding but not
+ * those of replay.
+ */
 export function errorOf(cause: unknown): NonNullable<FailureReport['error']> {
   if (!(cause instanceof Error)) return { message: String(cause) };
   const { message, stack } = cause;

@@ -1,4 +1,7 @@
-/** Describes a place in a graph for a report: its state, the path there, and what the model allows. */
+/**
+ * Describes a node of a graph for a failure report: its state, the path to it, and the calls that
+ * the model enables there.
+ */
 import { inspect } from 'node:util';
 import { type EdgeLabel, edgeSource, rowOf, type StateGraph, stateText } from '../graph/graph.ts';
 import { pathTree } from '../graph/tour.ts';
@@ -15,14 +18,14 @@ import {
 import type { FailureReport, FailureStep } from './failure.ts';
 import type { ParameterNames } from '../spec/parameterNames.ts';
 
-/** A step of a path: an edge, and the choice it was taken with where that is known. */
+/** A step of a path: an edge and, if known, the choice with which the code took it. */
 export interface PathEdge {
   readonly edge: number;
   readonly choice?: unknown;
 }
 
 export class FailureLocator {
-  /** `columns` are the variables that the code shows. */
+  /** `columns` are the variables that the code exposes. */
   constructor(
     readonly graph: StateGraph,
     private readonly parameterNames: ParameterNames,
@@ -41,7 +44,7 @@ export class FailureLocator {
     return stateText(this.graph, node);
   }
 
-  /** What the code shows: hidden variables are not in it. */
+  /** Formats the variables that the code exposes, omitting hidden ones. */
   view(row: Int32Array): Record<string, string> {
     const { variables, values } = this.graph;
     const shown = Array.from(this.columns, (i) => [variables[i]!, values.format(row[i]!)]);
@@ -59,7 +62,10 @@ export class FailureLocator {
     return { action: label.action, args };
   }
 
-  /** Node, state, path and what is enabled there. Without `steps`, the path is a shortest one. */
+  /**
+   * Reports the node, its state, the path to it and its enabled calls. Without `steps`, uses a
+   * shortest path.
+   */
   of(node: number, steps?: readonly PathEdge[]): Partial<FailureReport> {
     const path = steps ?? this.shortestPath(node);
     const first = path?.[0];
@@ -81,7 +87,7 @@ export class FailureLocator {
     return [...labels].map((label) => labelText(this.graph, label));
   }
 
-  /** What the step changed: `code` is the value after it, `model` the one before. */
+  /** Returns a step's changes. `code` is the value after the step, and `model` the value before. */
   changes(before: Int32Array, after: Int32Array): readonly PartDifference[] {
     return this.differences(after, before).flatMap(({ parts }) => parts);
   }
@@ -90,12 +96,12 @@ export class FailureLocator {
     return rowDifferences({ ...this.graph, columns: this.columns }, code, model);
   }
 
-  /** The one of `rows` that differs least from `row`. */
+  /** Returns the element of `rows` that differs least from `row`. */
   nearest(row: Int32Array, rows: readonly Int32Array[]): Int32Array | undefined {
     return rows[nearest({ ...this.graph, columns: this.columns }, row, rows)];
   }
 
-  /** Choices are the binding's own; those that are TLA+ values are shown as such. */
+  /** Formats a choice, which can be any JavaScript value, as TLA+ if possible. */
   choice(choice: unknown): string {
     const { values } = this.graph;
     try {

@@ -1,4 +1,4 @@
-/** A failure as a page of plain text. */
+/** Formats a replay failure as plain text. */
 import type { PartDifference, VariableDifference } from '../value/rowDifference.ts';
 import type { Failure, FailureReport, FailureStep } from './failure.ts';
 import { overlapLabel, overlapLines } from './overlap/overlapReport.ts';
@@ -6,7 +6,7 @@ import { overlapLabel, overlapLines } from './overlap/overlapReport.ts';
 const lineMax = 160;
 const partsMax = 20;
 const enabledMax = 30;
-/** Wider values are printed one below the other. */
+/** The maximum column width. Wider values are printed one below the other. */
 const columnMax = 44;
 
 function short(text: string, max = lineMax): string {
@@ -49,7 +49,7 @@ function pathLines(failure: FailureReport): string[] {
   ];
 }
 
-/** The differences in two columns: the value of each part in the code, and in the model. */
+/** Formats the differences in two columns: each part's value in the code and in the model. */
 function sideBySide(differences: readonly VariableDifference[], model: string): string[] {
   const parts = differences.flatMap((each) => each.parts);
   if (parts.length === 0) return [];
@@ -82,7 +82,10 @@ function sideBySide(differences: readonly VariableDifference[], model: string): 
   return [...lines, ...more];
 }
 
-/** The step at which code and model diverge, as the last of the path where there is one. */
+/**
+ * Formats the step at which code and model diverge, numbered as the last step of the path if there
+ * is one.
+ */
 function failingLines(failure: FailureReport): string[] {
   const { action, args = [], choice, path, initial, differences, comparedWith } = failure;
   const table = sideBySide(differences, comparedWith ?? 'its state');
@@ -129,7 +132,9 @@ function failureText(failure: FailureReport): string {
   return lines.join('\n');
 }
 
-/** Where in the code or its binding: one place. The report in JSON has the whole stack. */
+/**
+ * Prints only the top stack frame in the code or its binding. The JSON report has the whole stack.
+ */
 function thrownAt(stack = ''): string[] {
   const frame = stack.split('\n').find((line) => /^\s+at .*:\d+:\d+\)?$/.test(line));
   return frame === undefined ? [] : [`thrown by ${frame.trim().replace(/^at /, '')}`];

@@ -1,5 +1,6 @@
 // Names the false guard of a step that the code took although the model forbids it. The step is
-// validated as a run of one event, so the diagnosis is that of `validate`, by the engine or by TLC.
+// validated as a run of one event, so it gets the same diagnosis as in `validate`, from the engine
+// or from TLC.
 
 import type { SpecFiles } from '../model/specFiles.ts';
 import { Cache } from '../sources/cache.ts';
@@ -18,7 +19,7 @@ interface GuardOptions {
 
 const explainedMax = 3;
 
-/** The same failures, of which the forbidden steps name the guard that is false. */
+/** Returns the failures, with the false guard added to the first few forbidden steps. */
 export async function withFalseGuards(
   failures: readonly Failure[],
   files: SpecFiles,
@@ -46,7 +47,9 @@ export async function withFalseGuards(
   });
 }
 
-/** Empty unless the code took a step for which the model has no edge. */
+/**
+ * Converts a forbidden step into a run of one event. Returns an empty list for any other failure.
+ */
 function runOf({ kind, action, args = [], state, enabled }: Failure): Run[] {
   if (kind !== 'forbidden' || action === undefined || !state || !enabled) return [];
   const table = new ValueTable();

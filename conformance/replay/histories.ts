@@ -1,6 +1,6 @@
 /**
- * Runs behaviours through the code, and checks what their clients saw for linearizability. The
- * behaviours are tours of a graph, or simulated traces of a larger model.
+ * Runs behaviours through the code, and checks the resulting client histories for linearizability.
+ * The behaviours are tours of a graph, or simulated traces of a larger model.
  *
  * Invariant: a run without any client operation fails, and `unknown` is not a pass.
  */
@@ -17,18 +17,18 @@ import type { ShardResult } from './shards/shard.ts';
 import type { ReplayContext } from './strategies.ts';
 
 export interface Histories {
-  /** The number of behaviours in which a client called. */
+  /** The number of behaviours with at least one client operation. */
   readonly count: number;
   readonly problems: readonly string[];
   /** Timelines of the violations. */
   readonly shown: readonly ShownHistory[];
 }
 
-/** Tours are a little longer than the graph is deep, so that there are many and each goes far. */
+/** Tours are a little longer than the graph is deep, so that there are many and each gets far. */
 const tourLengthMin = 30;
 const tourBeyondDepth = 10;
 const problemsMax = 5;
-/** For one history. These are short, so the limit should never be reached. */
+/** The checker's step limit per history. The histories are short, so it should never be reached. */
 const historyStepsMax = 5_000_000;
 const yieldEvery = 500;
 
@@ -72,7 +72,7 @@ class HistoryCheck {
       if (this.#problems.length >= enough || options.signal?.aborted === true) break;
       if (this.#behaviours % yieldEvery !== 0) continue;
       options.onProgress?.(this.#behaviours);
-      // Lets the message through that ends the run.
+      // Yields to the event loop, so that a message to stop the run can arrive.
       await setImmediate();
     }
     return this.#result();
@@ -119,13 +119,16 @@ class HistoryCheck {
     };
   }
 
-  /** The first read of a real history is made to return a value that was never written. */
+  /**
+   * Builds a negative control, by making the first read of a real history return a value that was
+   * never written.
+   */
   #controls(): NegativeControl[] {
     const history = this.#withRead;
     if (history === undefined) return [];
     const at = history.findIndex(isRead);
-    const corrupted = history.with(at, { ...history[at]!, result: 'what nobody wrote' });
-    const what = `${this.context.settings.histories} with a read of what nobody wrote`;
+    const corrupted = history.with(at, { ...history[at]!, result: 'never written' });
+    const what = `${this.context.settings.histories} with a read of a value that was never written`;
     return [negativeControl(what, checkLinearizable(corrupted, kv), 'history')];
   }
 }

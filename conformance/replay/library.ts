@@ -1,6 +1,6 @@
 /**
- * The strategies that the package exports one by one. They call the code in the caller's thread, which
- * cannot be terminated, so a `ThreadGuard` enforces their time limit.
+ * The replay strategies that the package exports as individual functions. They call the code in the
+ * caller's thread, which cannot be terminated, so a `ThreadGuard` enforces their time limit.
  */
 import type { Binding } from '../binding/binding.ts';
 import type { RunningBinding } from '../binding/runningBinding.ts';
@@ -106,7 +106,8 @@ async function runGuarded(
   const guard = new ThreadGuard(binding, timeoutMs);
   return withDeadline(given, timeoutMs, async (signal) => {
     const driver = driverFor(graph, guard.binding, { ...options, signal });
-    // Gives the empty result, with the time spent, if the strategy has to be abandoned.
+    // This runner runs nothing. It provides an empty result with the elapsed time if the strategy
+    // has to be abandoned.
     const idle = new ConcurrentRunner(driver, options);
     try {
       const run = await guard.run(() => strategy(driver));

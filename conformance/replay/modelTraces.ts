@@ -1,7 +1,9 @@
-// Traces to replay without a graph: TLC's random walks through a model of any size, or files (ITF from Apalache,
-// Quint or Bisim, NDJSON, or TLC's simulation output).
-// Invariants: traces come with the spec's actions and constants. A file that is not a trace of this spec is rejected
-// by name before anything runs.
+// Loads traces to replay without a graph: TLC's random walks through a model of any size, or files
+// (ITF from Apalache, Quint or Bisim, NDJSON, or TLC's simulation output).
+//
+// Invariants:
+// - Traces are returned together with the spec's actions and constants.
+// - A file that is not a trace of this spec is rejected by name before any code runs.
 
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -40,7 +42,7 @@ export type TraceSource = string | { readonly itf: string };
 interface TraceFile {
   readonly path: string;
   readonly trace: Trace;
-  /** The failure that the file was saved for, if Bisim wrote it. */
+  /** The failure for which the file was saved, if Bisim wrote it. */
   readonly kept?: KeptFacts;
 }
 
@@ -114,7 +116,7 @@ export interface ModelTraces {
   readonly traces: PackedTraces;
   readonly facts: ModelFacts;
   readonly probes?: readonly (PackedProbe | undefined)[];
-  /** Names the traces in the keys of what is computed from them. */
+  /** A hash of the traces, for the cache keys of results that are computed from them. */
   readonly key: string;
 }
 
@@ -147,7 +149,10 @@ interface Spec {
   readonly values: ValueTable;
 }
 
-/** What the spec says, read by two short starts of Java, or from the recorded graph. */
+/**
+ * Reads the spec's variables, actions and constants, with two short Java runs or, without Java,
+ * from the recorded graph.
+ */
 async function specOf(files: SpecFiles, o: GraphSettings): Promise<Spec> {
   const tlc = await tlcIfAny(o.jar, o.signal);
   if (tlc === undefined) {
@@ -218,7 +223,10 @@ export async function fileTraces(
   };
 }
 
-/** Model values that constants and arguments name: other tools write them as strings. */
+/**
+ * Returns the model values that occur in constants and arguments. Other tools write them as
+ * strings.
+ */
 export function modelValuesIn({
   facts,
   values,

@@ -1,8 +1,9 @@
 /**
- * Negative controls ("known-bad cases" in reports): after a replay has passed, it is repeated on
+ * Negative controls ("known-bad cases" in reports). After a replay has passed, it is repeated on
  * corrupted copies of the model. A replay that accepts one of them checks nothing.
  *
- * Invariant: correct code fails every control, so what is corrupted is always run and always visible.
+ * Invariant: correct code fails every control, so the corrupted part must always be executed and
+ * visible to the code.
  */
 import { model as modelValue } from '../engine/value/value.ts';
 import { edgeSource, type StateGraph } from '../graph/graph.ts';
@@ -19,7 +20,7 @@ import { runPaths } from './runner.ts';
 import type { ReplayContext } from './strategies.ts';
 import { toursOf } from './tours.ts';
 
-/** A check that was given something wrong, and whether it noticed. */
+/** A deliberately wrong input to a check, and whether the check rejected it. */
 export interface NegativeControl {
   readonly check: string;
   readonly rejected: boolean;
@@ -42,7 +43,7 @@ const corruptedStepsMax = 10;
 export async function runNegativeControls(context: ReplayContext): Promise<NegativeControl[]> {
   const { graph, traces, binding, settings } = context;
   const { name, hidden, ignored } = binding;
-  // A control that was stopped early would seem to be accepted.
+  // Omits the abort signal, because a control that was stopped early would seem to be accepted.
   const { constants, parameterNames, boundedLeaves, labels = [] } = context.options;
   const options = { constants, parameterNames, boundedLeaves, labels, seed: settings.seed };
   const run = async (
@@ -65,7 +66,8 @@ export async function runNegativeControls(context: ReplayContext): Promise<Negat
   if (graph.nodeCount === 0) return traces?.[0] ? withCorruptedState('trace', traces[0].trace) : [];
   const { hasImmutableStates, refines } = capabilitiesOf(binding);
   if (hasImmutableStates && (settings.mode !== 'tours' || settings.allPhases === true)) {
-    // A graph that has lost its only edge must be rejected for what the code does, not as empty.
+    // A graph that has lost its only edge must be rejected because of the code's step, not for
+    // being empty.
     const limits = { stopAfter: 1, mayStandStill: true };
     return corruptedGraphs(graph, binding, boundedLeaves).map(({ what, graph: corrupted }) =>
       negativeControl(
@@ -78,7 +80,7 @@ export async function runNegativeControls(context: ReplayContext): Promise<Negat
     const edge = edgesOf(context, [...graph.initial]).find((each) => context.coverage.has(each));
     if (edge === undefined) return [];
     const path = { start: edgeSource(graph, edge), edges: Int32Array.of(edge) };
-    // Whichever step the code takes instead, the model then has a value that no code shows.
+    // Corrupts every successor, so that the code mismatches whichever step it takes.
     const successors = edgesOf(context, [path.start]).map((each) => graph.edgeTarget[each]!);
     const corrupted = corruptStates(graph, successors, hidden);
     const what = `${name} on a model with corrupted states`;
@@ -120,7 +122,7 @@ export async function runGuidedControls({ setting, witness }: Walker): Promise<N
     const state = step.state.with(visible, modelValue('bisimCorrupted'));
     return [{ ...step, state, fingerprint: fingerprintOf(state), isInside: true }];
   });
-  // A call with several outcomes is not asked for one of them while another is enabled.
+  // A call with several outcomes is not tried as disabled while another of its outcomes is enabled.
   const { actions } = binding;
   const isOwnCall = Object.values(actions).filter((each) => each === actions[action]).length === 1;
   const isOffered = options.offers !== false && isOwnCall;
@@ -128,7 +130,9 @@ export async function runGuidedControls({ setting, witness }: Walker): Promise<N
   return [corrupted, await run(`without a step of ${action}`, () => [])];
 }
 
-/** A copy in which one visible variable of these states has a value that no code shows. */
+/**
+ * Returns a copy in which one visible variable of these states has a value that no code produces.
+ */
 function corruptStates<T extends Pick<Trace, 'variables' | 'values' | 'states'>>(
   given: T,
   rows: readonly number[],
@@ -144,8 +148,9 @@ function corruptStates<T extends Pick<Trace, 'variables' | 'values' | 'states'>>
 }
 
 /**
- * The graph without one step, so that the code does what the model forbids, and with that step
- * redirected, so that the model does what the code cannot. Either is omitted if it cannot be built.
+ * Returns two corrupted graphs. One lacks a step, so that the code does what the model forbids. In
+ * the other that step is redirected, so that the model does what the code cannot. Either is omitted
+ * if it cannot be built.
  */
 export function corruptedGraphs(
   graph: StateGraph,
@@ -166,7 +171,7 @@ export function corruptedGraphs(
   ];
 }
 
-/** A graph as one binding runs and sees it. */
+/** A graph as seen by one binding, which ignores some actions and hides some variables. */
 class VisibleGraph {
   readonly #reader: RowReader;
   readonly #width: number;
@@ -179,7 +184,9 @@ class VisibleGraph {
     this.#width = graph.variables.length;
   }
 
-  /** The fitting edge nearest to the start, among those that the code must take. */
+  /**
+   * Returns the edge nearest to an initial state that satisfies `fits` and that the code must take.
+   */
   findEdge(fits: (edge: number) => boolean): number | undefined {
     const { initial, edgeTarget } = this.graph;
     const { binding } = this;
@@ -196,7 +203,7 @@ class VisibleGraph {
     return undefined;
   }
 
-  /** Whether its source has an edge left when the step is removed. */
+  /** Whether the edge's source still has an outgoing edge once this step is removed. */
   hasOtherSteps(edge: number): boolean {
     return this.#twinsOf(edge).length < edgesOf(this, [edgeSource(this.graph, edge)]).length;
   }
@@ -219,7 +226,10 @@ class VisibleGraph {
     };
   }
 
-  /** Disables one call in one state. Running code is offered only calls that have no edge at all. */
+  /**
+   * Disables one call in one state. Running code is tested for refusal only on calls that have no
+   * edge at all.
+   */
   withDisabledStep(): { graph: StateGraph; path: Path; action: string } | undefined {
     const isLoop = (edge: number): boolean =>
       this.graph.edgeTarget[edge] === edgeSource(this.graph, edge);
@@ -232,7 +242,9 @@ class VisibleGraph {
     return { graph, path, action: this.actionOf(edge) };
   }
 
-  /** Leads the edge to a node that looks like no result of the same call. */
+  /**
+   * Redirects the edge to a node whose visible state differs from every result of the same call.
+   */
   redirected(edge: number): StateGraph | undefined {
     const { graph } = this;
     const source = edgeSource(graph, edge);
@@ -249,7 +261,10 @@ class VisibleGraph {
     return this.graph.labels[this.graph.edgeLabel[edge]!]!.action;
   }
 
-  /** The edges that are one step to the code, because they differ only in hidden variables. */
+  /**
+   * Returns the edges that the code cannot tell from this one, because they differ only in hidden
+   * variables.
+   */
   #twinsOf(edge: number): number[] {
     const { edgeTarget } = this.graph;
     return this.#ofSameCall(edge).filter((other) =>

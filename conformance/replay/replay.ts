@@ -1,6 +1,6 @@
 /**
- * The one replay behind `bisim replay`, `verify`, `mutate`, `coverage`, Vitest and the library. Entry
- * points choose a target and settings, and present the result.
+ * The single implementation of replay behind `bisim replay`, `verify`, `mutate`, `coverage`, Vitest
+ * and the library. Entry points choose a target and settings, and present the result.
  *
  * Invariant: a replay passes only if the code took a step, nothing was left undecided, and at least
  * one negative control ran and all were rejected.
@@ -51,7 +51,7 @@ export interface CoverageGap {
 }
 
 export interface ReplayRun extends Total {
-  /** For an adapter, this has the arguments that its actions pick. */
+  /** For an adapter, the target's labels also include the arguments that its actions pick. */
   readonly target: ReplayTarget;
   readonly shards: readonly ShardResult[];
   readonly coverage?: EdgeCoverage;
@@ -94,7 +94,7 @@ export async function replay(given: ReplayTarget, request: ReplayRequest): Promi
 const noControl =
   'self-test skipped: no known-bad case can be built from the variables that the binding exposes';
 
-/** The verdict of a replay, from the results of its shards or parts. */
+/** Computes the verdict of a replay from the results of its shards or parts. */
 export function mergeResults(
   shards: readonly ShardResult[],
   target: ReplayTarget,
@@ -114,7 +114,8 @@ export function mergeResults(
   const accepted = total.knownBad.filter(({ rejected }) => !rejected).map(({ what }) => what);
   if (accepted.length > 0)
     return fail(`self-test failed: the checker accepted ${accepted.join(', ')}`);
-  // The caller merges its parts again. A check of histories has its own test for an empty run.
+  // The caller of a partial run merges the parts later. A history check detects an empty run
+  // itself.
   if (total.verdict !== 'ok' || part !== undefined || settings.histories !== undefined) return run;
   const empty = whyEmpty(run, settings, shard);
   if (empty !== undefined) {
@@ -150,7 +151,7 @@ export function actionCoverageProblems(
     .map(({ text }) => `${text}; if that is intended, list it in mayMiss`);
 }
 
-/** Why the run has checked nothing, if that is so. */
+/** Returns the reason why the run checked nothing, or undefined if it checked something. */
 function whyEmpty(run: ReplayRun, settings: ReplaySettings, shard: Shard): string | undefined {
   const { mode } = settings;
   const { coverage, target } = run;

@@ -1,6 +1,6 @@
 /**
- * `replay` for a binding's file, as the command and the library run it: finds the graph or the
- * traces, caches a pass, and makes the report.
+ * Runs `replay` for a binding file, on behalf of the command and the library. It obtains the graph
+ * or the traces, caches a passing result, and builds the report.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -185,7 +185,7 @@ function threadsOf(
 ): { parallel: number; subjects?: number } {
   const wanted = Math.max(1, options.parallel ?? 1);
   const { decodes, instancesMax: subjects } = capabilitiesOf(binding);
-  // Without `decode`, states are explored from the initial ones, which cannot be split.
+  // Without `decode`, states are explored from the initial ones, and that search cannot be split.
   if (subjects === undefined) return { parallel: mode === 'edges' && !decodes ? 1 : wanted };
   // The threads share the instances that a running binding allows at once.
   const parallel = Math.min(wanted, subjects);
@@ -243,7 +243,7 @@ function traceFlags(
   );
 }
 
-/** Results as JSON, with their coverage in base64. */
+/** Serializes results as JSON, with their coverage in base64. */
 function packed(results: readonly ShardResult[]): Buffer {
   const plain = results.map(({ taken, ...rest }) => ({
     ...rest,

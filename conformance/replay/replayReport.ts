@@ -1,5 +1,5 @@
-// The report of a replay, as JSON and as text: what ran, what failed, the command that repeats each failure, the
-// files that save it, and what was left out.
+// Builds the report of a replay, as JSON and as text: what ran, what failed, the command that
+// reproduces each failure, the file in which it is saved, and what was not covered.
 
 import { randomUUID } from 'node:crypto';
 import { renameSync, rmSync, writeFileSync } from 'node:fs';
@@ -123,7 +123,10 @@ export function relativeTo(path: string): string {
   return way.startsWith('-') ? `./${way}` : way;
 }
 
-/** Writes `BINDING-HASH.itf.json` atomically. One case has one file, whichever process saves it. */
+/**
+ * Writes `BINDING-HASH.itf.json` atomically. The same case always gets the same file name,
+ * whichever process saves it.
+ */
 function save(folder: string, binding: string, trace: string): string {
   const name = binding.replaceAll(/[^\w.-]+/g, '-').replace(/^[-.]+/, '');
   const path = join(folder, `${name}-${hashParts([trace]).slice(0, 12)}.itf.json`);
@@ -198,7 +201,7 @@ function moreLines({ failures, failureCounts = [], mode }: ReplayReport): string
   return lines.length === 0 ? [] : [...lines, ''];
 }
 
-/** Failures whose cause has no retained example. */
+/** Summarizes the failures whose cause has no retained example. */
 function unseen(
   failures: ReplayReport['failures'],
   counts: NonNullable<ReplayReport['failureCounts']>,

@@ -1,17 +1,21 @@
 /**
- * Views as rows of interned ids, so that comparing two states is comparing integers.
+ * Converts views of the code's state into rows of interned IDs, so that comparing two states means
+ * comparing integers.
  *
- * A variable whose view is the very object (or primitive) that the source state's view had is not
- * interned again: most actions change few variables, and code that shares structure pays for those only.
+ * If a variable's value is identical (`===`) to its value in the base view, which is that of the
+ * source state, it is not interned again. Most actions change few variables, so code that shares
+ * structure pays only for those.
  */
 import type { ValueTable } from '../value/table.ts';
 import type { TlaValue } from '../value/value.ts';
 import type { CodeView } from '../binding/binding.ts';
 
-/** What PlusCal's translation adds: where each process is, and where its procedures return to. */
+/**
+ * The variables that the PlusCal translation adds: each process's program counter and call stack.
+ */
 const controlVariables = ['pc', 'stack'];
 
-/** The view of one variable is no TLA+ value. */
+/** The view of a variable is not a TLA+ value. */
 export class ViewError extends Error {
   readonly variable: string;
 
@@ -28,9 +32,9 @@ export class ViewError extends Error {
 
 export class RowReader {
   readonly variables: readonly string[];
-  /** Columns of the variables the view has. */
+  /** The columns of the variables that the view exposes. */
   readonly columns: Int32Array;
-  /** Columns that are hidden and say no more than where a process is. */
+  /** The columns of hidden PlusCal control variables. */
   private readonly control: readonly number[];
   private readonly names: readonly string[];
   private readonly values: ValueTable;
@@ -51,8 +55,8 @@ export class RowReader {
   }
 
   /**
-   * Reads a source state's view; later reads share what it shares. `states` from `offset` on is the
-   * row it should have: values that are the table's own objects for it need no look-up.
+   * Reads a source state's view and makes it the base for later reads. The expected row starts at
+   * `offset` in `states`. Values that are the table's own objects for that row need no lookup.
    */
   readBase(view: CodeView, into: Int32Array, states: Int32Array, offset: number): void {
     const { names, columns, baseView, baseRow } = this;
@@ -66,7 +70,7 @@ export class RowReader {
     this.useBase(view, into);
   }
 
-  /** The same for a view that was read before, as `row`. */
+  /** Makes a view that was already read, as `row`, the base for later reads. */
   useBase(view: CodeView, row: Int32Array): void {
     for (let i = 0; i < this.names.length; i += 1) {
       this.baseView[i] = view[this.names[i] as string];
@@ -75,7 +79,7 @@ export class RowReader {
     }
   }
 
-  /** Writes the ids of the view's variables; hidden columns are left as they are. */
+  /** Writes the IDs of the view's variables to `into`, leaving hidden columns unchanged. */
   read(view: CodeView, into: Int32Array): void {
     const { names, columns, baseView, baseRow } = this;
     for (let i = 0; i < names.length; i += 1) {
@@ -96,8 +100,8 @@ export class RowReader {
   }
 
   /**
-   * Does the step from one state to another move nothing but a hidden `pc`, as the last step of a loop does? Code that
-   * has no such counter has nothing to do there.
+   * Whether a step changes only hidden control variables, as the exit from a loop does. Code
+   * without a program counter has no corresponding step.
    */
   isControlOnly(states: Int32Array, from: number, to: number): boolean {
     if (this.control.length === 0 || from === to) return false;

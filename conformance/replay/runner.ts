@@ -1,5 +1,6 @@
 /**
- * Runs the paths of a strategy on a driver, several at once if the code allows it.
+ * Runs the paths of a strategy on a driver, concurrently if the code allows it. Each lane runs one
+ * path at a time.
  *
  * Invariants: a run without any path fails, and a run that was stopped early never passes.
  */
@@ -29,7 +30,7 @@ export interface GraphRun {
   readonly steps: number;
   /** Paths that the code left because of hidden variables. They count as not run. */
   readonly diverged: number;
-  /** `number` is the position among the paths given. */
+  /** `number` is the path's position in the input. */
   readonly failed: readonly { readonly number: number; readonly failure: Failure }[];
   readonly histories: readonly (readonly HistoryEvent[])[];
   readonly coverage: EdgeCoverage;
@@ -39,7 +40,7 @@ export interface GraphRun {
 
 const maxFailuresDefault = 10;
 const historiesMax = 100_000;
-/** Pure code never yields by itself, so the runner lets timers and messages through this often. */
+/** Pure code never yields by itself, so the runner yields to the event loop at this interval. */
 const yieldEveryMs = 50;
 
 export class ConcurrentRunner {
@@ -69,7 +70,7 @@ export class ConcurrentRunner {
     return this.lanes === 1 && failed.some(({ failure }) => failure.kind === 'no-answer');
   }
 
-  /** Resolves when every path that was begun has ended. */
+  /** Resolves when every path that was started has finished. */
   async run<P>(paths: Iterable<P>, run: (path: P) => Awaitable<PathResult>): Promise<void> {
     const queue = paths[Symbol.iterator]();
     const lane = async (): Promise<void> => {
@@ -86,7 +87,7 @@ export class ConcurrentRunner {
     queue.return?.();
   }
 
-  /** Does the work, releases the driver and sums up. */
+  /** Runs `work`, releases the driver and returns the combined result. */
   async result(work: () => Promise<void>): Promise<GraphRun> {
     const { driver } = this;
     await work().finally(() => driver.release());

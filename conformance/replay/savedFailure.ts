@@ -1,6 +1,7 @@
 /**
- * What a saved trace records about its failure, so that it can be replayed without the graph. If the
- * code did what the model forbids, the trace ends before that call, and `probe` describes it.
+ * The metadata that a saved trace carries about its failure, so that it can be replayed without the
+ * graph. If the code did something that the model forbids, the trace ends before that call, and
+ * `probe` describes the call.
  */
 import { z } from 'zod';
 import { stateText } from '../graph/graph.ts';
@@ -27,7 +28,7 @@ const factSchema = z.object({
 
 export type KeptFacts = z.output<typeof factSchema>;
 
-/** The trace and its failure as ITF text. */
+/** Serializes the trace and its failure as ITF text. */
 export function savedTrace(
   trace: Trace,
   parameterNames: ParameterNames,

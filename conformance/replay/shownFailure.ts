@@ -1,6 +1,6 @@
 /**
- * A failing replay as a behaviour for the report: the way to the state where code and model part, and
- * the step at which they do, with what each of them has after it.
+ * Presents a replay failure as a behaviour for the report: the path to the state where code and
+ * model diverge, and the diverging step with the result on each side.
  */
 import type { ShownBehaviour, ShownStep } from '../report/reportPage.ts';
 import type { ReplayReport } from '../report/schemas/replayReport.ts';
@@ -9,7 +9,7 @@ import type { GivenStep } from '../value/stepText.ts';
 import { overlapLabel } from './overlap/overlapReport.ts';
 import { extraInitialState, type Failure } from './failure.ts';
 
-/** A failure as replay has it, or as its report in JSON. */
+/** A failure as replay returns it, or as it appears in the JSON report. */
 type FailedReplay = Failure | Omit<ReplayReport['failures'][number], 'repeat'>;
 
 export function shownFailure(
@@ -32,7 +32,10 @@ export function shownFailure(
   return { title, reason: failure.text, steps: parted(steps, failure), modelSteps, repeat };
 }
 
-/** Ends in the state that only one side reaches, since the explorer asks the other side for it. */
+/**
+ * Returns the path for the explorer. It ends in the state that only one side reaches, because the
+ * explorer asks the other side to reach that state.
+ */
 function modelPath(
   before: readonly GivenStep[],
   call: GivenStep,
@@ -47,7 +50,7 @@ function modelPath(
   return [...path, { ...call, state: isForbidden ? after : { ...after, ...expected }, problem }];
 }
 
-/** The last step says what the model has in place of what the code did. */
+/** Annotates the last step with the differences between the code's result and the model's. */
 function parted(steps: readonly ShownStep[], failure: FailedReplay): ShownStep[] {
   const { differences, comparedWith = 'its state' } = failure;
   const parts = differences.map((each) => each.parts).flat();

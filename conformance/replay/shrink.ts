@@ -1,6 +1,8 @@
 /**
- * The shrinker behind stored paths, guided walks and overlapping calls. Each of them says how a case
- * is run and made smaller. Invariant: `best` is the given case, or one that has failed in a run.
+ * Shrinks failing cases of stored paths, guided walks and overlapping calls. Each caller defines
+ * how a case is run and how it is made smaller.
+ *
+ * Invariant: `best` is either the original case or one that has failed in a run.
  */
 import { performance } from 'node:perf_hooks';
 import type { Failure } from './failure.ts';
@@ -13,7 +15,10 @@ export class Shrinker<Case> {
   readonly #deadline = performance.now() + shrinkMs;
   #runs = 0;
 
-  /** `check` runs a case. If it fails like the original, it returns the part that was needed for that. */
+  /**
+   * `check` runs a case. If the case fails like the original, `check` returns the part of it that
+   * was needed to fail.
+   */
   constructor(
     public best: Case,
     private readonly limits: {
@@ -62,7 +67,7 @@ export class Shrinker<Case> {
   }
 }
 
-/** The kinds that a path can show again when it is run alone. */
+/** The kinds of failure that can recur when a path is run alone. */
 const reproducible: ReadonlySet<string> = new Set(['missing', 'forbidden', 'threw', 'no-answer']);
 
 export function notReproduced(failure: Failure): Failure {

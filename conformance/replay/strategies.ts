@@ -1,7 +1,7 @@
 /**
- * The strategies of replay, in the order in which they run. A strategy chooses steps and hands them
- * to a `Driver`, which compares. Every entry point takes them from `strategies`, so one that is added
- * there runs everywhere.
+ * The replay strategies, in the order in which they run. A strategy chooses steps and passes them
+ * to a `Driver`, which compares code and model. Every entry point reads `strategies`, so a strategy
+ * that is added there runs everywhere.
  */
 import type { StateGraph } from '../graph/graph.ts';
 import type { Path } from '../graph/tour.ts';
@@ -49,7 +49,7 @@ export interface Strategy {
   readonly title: string;
   /** The kind of code on which it runs when no mode is given. */
   readonly defaultFor?: 'pure' | 'running';
-  /** Default: true. */
+  /** Whether the strategy can run on this binding. Default: true. */
   appliesTo?(binding: CodeBinding): boolean;
   run(context: ReplayContext): ShardResult | Promise<ShardResult>;
 }
@@ -98,7 +98,8 @@ export const tourStrategy: Strategy = {
   defaultFor: 'running',
   async run({ graph, binding, options, settings, shard, paths }) {
     const driver = driverFor(graph, binding, options);
-    // Each shard runs all of these, since none can know what the others reach.
+    // Each shard runs all of these tours, because a shard cannot know which states the others
+    // reach.
     if (capabilitiesOf(binding).refines) return resultOf(await followedTours(driver, options));
     const tours = paths ?? shardOf(toursOf(graph, binding.ignored, settings), shard);
     return resultOf(await runPaths(driver, options, tours, (path) => driver.follow(path)));
@@ -131,7 +132,7 @@ const overlapStrategy: Strategy = {
   run: runOverlaps,
 };
 
-/** Simulated behaviours, counterexamples and saved failures. */
+/** Replays simulated behaviours, counterexamples and saved failures. */
 const traceStrategy: Strategy = {
   name: 'trace',
   modes: ['trace', 'simulation'],
@@ -210,7 +211,7 @@ export async function runStrategies(context: ReplayContext): Promise<ShardResult
     const applies = strategy.appliesTo?.(binding) !== false;
     const result = applies ? await strategy.run(context) : emptyResult;
     const { verdict, paths, steps, taken } = result;
-    // The summary shows what was not tried, too.
+    // A skipped strategy gets a phase too, so that the summary shows what was not tried.
     results.push(
       hasPhases ? { ...result, phases: [{ name: strategy.name, paths, steps }] } : result,
     );

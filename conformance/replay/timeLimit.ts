@@ -1,7 +1,7 @@
 /**
- * The time limit of a run. A run is asked to end at its limit, and is stopped by force `graceMs`
- * later. Code that blocks its thread can report nothing, so shared memory records which function of
- * the binding the thread entered last, and how many calls it has made.
+ * Enforces the time limit of a run. The run is asked to stop at its limit, and is stopped by force
+ * `graceMs` later. Code that blocks its thread cannot report anything, so shared memory records
+ * which function of the binding the thread entered last, and how many calls it has made.
  */
 import { type Context, createContext, runInContext } from 'node:vm';
 import { TimeLimitError, timerMsMax, withWatchdog } from '../sources/watchdog.ts';
@@ -20,8 +20,9 @@ export const blockedReason = (timeoutMs: number, activity: string): string =>
 let context: Context | undefined;
 
 /**
- * Stops code that blocks the calling thread, with a `TimeLimitError` that names the function. A guard
- * costs far more than a step, so it is meant for whole runs. Without a limit it does nothing.
+ * Stops code that blocks the calling thread, with a `TimeLimitError` that names the blocked
+ * function. A guard costs far more than a step, so it is meant for whole runs. Without a limit it
+ * does nothing.
  */
 export class ThreadGuard<B extends CodeBinding> {
   /** The binding that the guarded work must call. */
@@ -71,7 +72,7 @@ type Callback = (a: unknown, b: unknown, c: unknown, d: unknown, e: unknown) => 
 
 const hooks = ['init', 'decode', 'view', 'key', 'history', 'start', 'observe', 'stop', 'close'];
 
-/** Holds an index into `activitiesOf`, and the number of calls. */
+/** Allocates two shared integers: an index into `activitiesOf`, and the number of calls. */
 export function activityCells(): Int32Array {
   return new Int32Array(new SharedArrayBuffer(2 * Int32Array.BYTES_PER_ELEMENT));
 }

@@ -20,8 +20,9 @@ export function* toursOf(
 }
 
 /**
- * Tours for code that refines its spec. Planned tours would mostly lead where such code never goes,
- * so these follow the code instead: every edge is tried once from every state that it has reached.
+ * Runs tours for code that refines its spec. Planned tours would mostly lead to states that such
+ * code never reaches, so these follow the code instead: every edge is tried once from every state
+ * that the code has reached.
  */
 export async function followedTours(driver: Driver, options: RunnerOptions): Promise<GraphRun> {
   const frontier = new Frontier(driver);
@@ -31,7 +32,7 @@ export async function followedTours(driver: Driver, options: RunnerOptions): Pro
     frontier.markTried(path.edges.subarray(0, result.steps + 1));
     return result;
   });
-  // Leaving a planned path is the purpose of `refines`, and not worth reporting.
+  // Refining code is expected to leave planned paths, so divergence is not reported.
   return { ...run, diverged: 0 };
 }
 
@@ -59,7 +60,8 @@ class Frontier {
       const reachedBy = new Map(Array.from(graph.initial, (node) => [node, -1]));
       for (const node of reachedBy.keys()) {
         const [first, end] = [graph.edgeOffset[node]!, graph.edgeOffset[node + 1]!];
-        // Disabled actions are offered only where a tour arrives, which includes final states.
+        // Disabled actions are tested only in states that a tour visits, so final states need a
+        // tour too.
         if (first === end && !visited.has(node)) yield this.pathTo(node, reachedBy);
         visited.add(node);
         for (let edge = first; edge < end; edge += 1) {
@@ -84,7 +86,9 @@ class Frontier {
     return { start, edges: Int32Array.from(edges.reverse()) };
   }
 
-  /** The path, then `edge`, then more untried edges in case the code follows them. */
+  /**
+   * Extends the path with `edge`, and then with more untried edges in case the code follows them.
+   */
   private extended({ start, edges }: Path, edge: number): Path {
     const { edgeOffset, edgeTarget } = this.driver.graph;
     this.tried[edge] = 1;

@@ -2,8 +2,8 @@
  * Random walks of code and model in lock-step. Tours take each edge once; walks find the bugs that
  * depend on how a state was reached.
  *
- * Invariant: a seed gives the same walks however the code's answers are timed, because the walks of
- * one round do not see each other.
+ * Invariant: a seed gives the same walks regardless of the code's timing, because the walks of one
+ * round do not see each other's coverage.
  */
 import { performance } from 'node:perf_hooks';
 import type { StateGraph } from '../graph/graph.ts';
@@ -18,7 +18,7 @@ export interface WalkOptions extends RunnerOptions {
   readonly seed: number;
   /** All walks together take at least this many steps. Default: 10,000. */
   readonly steps?: number;
-  /** The longest walk. Default: 200. */
+  /** The maximum length of a walk. Default: 200. */
   readonly depth?: number;
   /** No further walk starts after this many milliseconds. Default: no limit. */
   readonly budgetMs?: number;
@@ -29,7 +29,10 @@ export interface WalkOptions extends RunnerOptions {
 const walkSteps = 10_000;
 const walkDepth = 200;
 const walksPerRound = 16;
-/** Disabled actions are offered again on one in this many visits to a node, since paths differ. */
+/**
+ * The disabled actions are retested on one in this many repeat visits to a node, because the code's
+ * state may depend on the path.
+ */
 const againEvery = 8;
 const searchNodesMax = 512;
 const anywhereEvery = 8;
@@ -64,7 +67,7 @@ export function runWalks(driver: Driver, options: WalkOptions): Promise<GraphRun
 
 class Walk {
   private readonly planned: (PlannedStep & { readonly isLast?: boolean })[] = [];
-  /** The nodes at which this walk has offered the disabled actions. */
+  /** The nodes at which this walk has tested that the code refuses the disabled actions. */
   private readonly offered = new Set<number>();
   /** Labels that refining code has refused since its last step. */
   private readonly declined = new Set<number>();
@@ -122,7 +125,7 @@ class Walk {
     const { edgeLabel } = driver.graph;
     const step = await execution.take(edge, (count) => random.permutation(count));
     if (step === 'ruled-out') return true;
-    // The code may never take this edge, so the walk must not keep asking for it.
+    // Marks the edge even if the code never takes it, so that the walk does not keep requesting it.
     guide.take(edge);
     if (step === 'declined') {
       guide.avoid(edge);
@@ -139,15 +142,16 @@ class Walk {
 }
 
 /**
- * Steers towards labels that no walk has taken, then towards such edges, then along a shortest path
- * to one. Sometimes it picks any edge, because covering an edge once does not find every bug.
+ * Chooses a walk's next edge. It prefers labels that no walk has taken, then untaken edges, then a
+ * shortest path to an untaken edge. Sometimes it picks any edge, because covering an edge once does
+ * not find every bug.
  */
 class Guide {
   private readonly graph: StateGraph;
   private readonly taken: Uint8Array;
   private readonly labels: Uint8Array;
   private readonly ignored: Uint8Array;
-  /** Nodes from which no untaken edge can be reached. */
+  /** Indexed by node: 1 if no untaken edge can be reached from it. */
   private readonly spent: Uint8Array;
   private readonly avoided = new Set<number>();
 
@@ -212,7 +216,9 @@ class Guide {
     return edges;
   }
 
-  /** The first edge of a shortest path to an edge not taken yet; -1 if none is near. */
+  /**
+   * Returns the first edge of a shortest path to an untaken edge, or -1 if there is none nearby.
+   */
   private routeFrom(from: number): number {
     if (this.spent[from] === 1) return -1;
     const first = new Map<number, number>([[from, -1]]);

@@ -1,5 +1,6 @@
-// A program in any language as a running binding. A graph or traces are first fitted to it, by completing their
-// arguments and learning how to decode its states.
+// Presents an adapter, which is a program in any language, as a running binding. Before a replay,
+// the graph or traces are prepared by completing the arguments of their labels and by learning how
+// to decode the adapter's states.
 
 import type { ActionArguments, Constants, ModelState } from '../../binding/binding.ts';
 import type { RunningAction, RunningBinding } from '../../binding/runningBinding.ts';
@@ -54,7 +55,7 @@ async function prepare(given: ReplayTarget, o: Options): Promise<Prepared> {
   }
 }
 
-/** Turns an error of the engine into advice. */
+/** Converts an engine error into a UsageError with advice. Other errors are returned unchanged. */
 export function explained(error: unknown): unknown {
   if (!isForTlc(error) && !isStackOverflow(error)) return error;
   const message = `the arguments that an action picks with \\E cannot be evaluated: ${(error as Error).message}`;
@@ -113,16 +114,20 @@ export interface AdapterOptions {
   readonly processes: number;
 }
 
-/** The processes enforce their own time limit, which restarts with every reply. */
+/** Disables replay's own step timeout. The processes enforce one that restarts with every reply. */
 const unlimitedMs = 2 ** 31 - 1;
 const nameMax = 60;
 
 export class Adapter {
   readonly command: string;
   readonly binding: RunningBinding<ExecSubject>;
-  /** By action: the outcomes of its call, of which the first is sent. */
+  /**
+   * For each action, the possible outcomes of its call. The first is the name sent to the adapter.
+   */
   private readonly outcomes = new Map<string, readonly string[]>();
-  /** Replay uses one object of arguments for each label. */
+  /**
+   * Caches steps by the identity of their arguments, since replay uses one such object per label.
+   */
   private readonly steps = new WeakMap<ActionArguments, ExecStep>();
   private prepared: Omit<Prepared, 'target'> | undefined;
 
@@ -171,7 +176,7 @@ export class Adapter {
     return this.o.picks;
   }
 
-  /** Replaces `prepare` where the model's states are found one at a time. */
+  /** Replaces `prepare` if the model's states are computed on demand. */
   decodeWith(replies: Replies): void {
     this.prepared = { replies };
   }
@@ -189,7 +194,10 @@ export class Adapter {
     if (step !== undefined) add(step, false);
   }
 
-  /** Ends all processes, so the next path gets a new one. Returns a failure at their exit. */
+  /**
+   * Stops all processes, so that the next path gets a new one. Returns a failure if one exits with
+   * an error.
+   */
   async restart(): Promise<Failure | undefined> {
     try {
       await this.o.pool.close();

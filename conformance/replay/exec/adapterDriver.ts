@@ -1,7 +1,7 @@
 /**
- * The driver of an adapter, whose instances are in another process. A round trip costs far more than
- * a step, so the driver announces its calls as far ahead as the model determines them, and they are
- * sent together.
+ * The driver for an adapter, whose instances run in another process. A round trip costs far more
+ * than a step, so the driver announces its calls as far ahead as the model determines them, and
+ * they are sent in one batch.
  */
 import { edgesOf, type Nodes, targets } from '../compare.ts';
 import type { PlannedStep } from '../driver.ts';
@@ -25,7 +25,9 @@ export class AdapterDriver<S> extends RunningDriver<S> {
     return this.#adapter.isBroken;
   }
 
-  /** An adapter is never offered an argument that may not exist, such as a message never sent. */
+  /**
+   * An adapter is never called with an argument that may not exist, such as a message never sent.
+   */
   override offerable(nodes: Nodes): Iterable<number> {
     const [first, ...others] = nodes.map((node) => this.#adapter.offerable(node));
     if (first === undefined) return super.offerable(nodes);

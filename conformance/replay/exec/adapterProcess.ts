@@ -1,6 +1,9 @@
 /**
- * One adapter process and the lines exchanged with it. Every request ends in its replies or in an
- * AdapterError, and the process group never outlives Bisim.
+ * Runs adapter processes and exchanges lines with them.
+ *
+ * Invariants:
+ * - Every request ends with its replies or with an AdapterError.
+ * - An adapter's process group never outlives Bisim.
  */
 
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
@@ -53,19 +56,20 @@ export class AdapterProcess {
   private isKilled = false;
   private partial = '';
   private output = '';
-  /** Replies that came while the process was being ended. */
+  /** The number of replies that arrived without a pending request, such as during shutdown. */
   private lateReplies = 0;
 
   constructor(private readonly command: AdapterCommand) {
     const [program = '', ...args] = command.words;
-    // In its own process group, so that whatever it starts (`go run`, `cargo run`) ends with it.
+    // Uses a separate process group, so that its children (`go run`, `cargo run`) are killed with
+    // it.
     const detached = process.platform !== 'win32';
     const child = spawn(program, args, { cwd: command.cwd, detached, windowsHide: true });
     this.child = child;
     const { pid } = child;
     const releases = [guard({ pid }), watch(pid)];
     child.on('error', (error) => (this.startError = error));
-    // A write to a process that has died fails; its exit is what gets reported.
+    // A write to a dead process fails. Its exit is reported instead.
     child.stdin.on('error', () => undefined);
     child.stdout.setEncoding('utf8').on('data', (text: string) => this.read(text));
     child.stderr.setEncoding('utf8').on('data', (text: string) => this.log(text));
@@ -85,7 +89,7 @@ export class AdapterProcess {
     });
   }
 
-  /** Whether it can take another request. */
+  /** Whether the process can take another request. */
   get isIdle(): boolean {
     return this.request === undefined && this.child.stdin.writable && !this.failure;
   }
@@ -99,7 +103,7 @@ export class AdapterProcess {
       this.request = { count, replies: [], resolve, reject, timer, silentTicks: 0 };
       this.child.stdin.write(text);
     });
-    // After a surplus reply, these may belong to other steps.
+    // After a surplus reply, these replies may belong to other steps.
     if (this.hasFailed()) throw await this.failure!;
     return replies;
   }
@@ -108,7 +112,7 @@ export class AdapterProcess {
     this.child.stdin.end();
   }
 
-  /** Ends the process in order. Throws if it failed after its last reply. */
+  /** Shuts the process down gracefully. Throws if it failed after its last reply. */
   async end(limitMs: number): Promise<void> {
     if (this.request !== undefined) return void (await this.fail(() => 'the run has ended'));
     await this.stop(limitMs);
@@ -117,7 +121,9 @@ export class AdapterProcess {
     throw await this.fail(() => `${this.exitText()} after its last reply`);
   }
 
-  /** Ends the process because of a fault. `what` is evaluated once the process has exited. */
+  /**
+   * Stops the process because of a fault. `what` builds the message once the process has exited.
+   */
   fail(what: () => string, isTimeout = false): Promise<AdapterError> {
     const { request } = this;
     this.request = undefined;
@@ -129,7 +135,7 @@ export class AdapterProcess {
     return this.failure;
   }
 
-  /** A method, so that the compiler does not carry an earlier answer across an `await`. */
+  /** This is a method so that TypeScript does not keep its narrowing across an `await`. */
   private hasFailed(): boolean {
     return this.failure !== undefined;
   }
@@ -221,17 +227,19 @@ export class AdapterProcess {
   }
 }
 
-/** Long enough for `go run` or `cargo run` to compile first. */
+/** The startup timeout, which is long enough for `go run` or `cargo run` to compile first. */
 const startMs = 60_000;
 const stepMsDefault = 5_000;
-/** After this, the first process has its input closed, which makes it flush. */
+/**
+ * If the first process sends no greeting for this long, its input is closed, which makes it flush.
+ */
 const patienceMs = 1_000;
 
 /** The processes of one adapter command. Each serves one path at a time and is then reused. */
 export class AdapterPool {
   /** An adapter has crashed, hung or broken the protocol. */
   isBroken = false;
-  /** The adapter is too slow for batches, because their replies may stay in its buffer. */
+  /** Set if the adapter is too slow for batches, whose replies may stay in its output buffer. */
   isSlow = false;
   stepMs = stepMsDefault;
   private readonly all = new Set<AdapterProcess>();
@@ -244,7 +252,8 @@ export class AdapterPool {
 
   /**
    * Starts the first process. A slow build and a missing flush look alike at first, so the input of
-   * a silent process is closed. If it then replies, a second one has to reply with its input open.
+   * a silent process is closed. If it then replies, a second process must reply with its input
+   * open.
    */
   async open(signal: AbortSignal): Promise<Greeting> {
     if (signal.aborted) throw new ModelUndecided('interrupted');
@@ -281,19 +290,19 @@ export class AdapterPool {
     return process;
   }
 
-  /** Returns a process for reuse, or ends it if it is still busy. */
+  /** Returns a process to the pool, or stops it if it is still busy. */
   async release(process: AdapterProcess): Promise<void> {
     if (process.isIdle) return void this.idle.push(process);
     this.all.delete(process);
     await process.end(this.stepMs);
   }
 
-  /** Forgets a process whose failure has been dealt with. */
+  /** Removes a process whose failure has already been handled. */
   forget(process: AdapterProcess): void {
     this.all.delete(process);
   }
 
-  /** Ends all processes; later paths start new ones. Throws if one of them exits with an error. */
+  /** Stops all processes; later paths start new ones. Throws if one of them exits with an error. */
   async close(): Promise<void> {
     const ending = [...this.all].map((process) => process.end(this.stepMs));
     this.all.clear();

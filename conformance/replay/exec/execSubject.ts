@@ -1,6 +1,7 @@
 /**
- * One path in an adapter process. Announced calls are sent as one batch, and their results are handed
- * to replay one at a time, so replay judges them like those of any other subject.
+ * Runs one path in an adapter process. Announced calls are sent as one batch, and their results are
+ * handed to replay one at a time, so replay checks them like those of any other subject (instance
+ * of the code under test).
  *
  * A batch does not show which step crashed or hung, so the path is then repeated step by step in a
  * new process. A fault that does not recur there is still reported.
@@ -15,20 +16,23 @@ import type { Replies, Result } from './replies.ts';
 
 /** One call of an action, as it is sent. */
 export interface ExecStep {
-  /** The actions that the call may turn out to be. */
+  /** The actions that the adapter may report as the outcome of this call. */
   readonly outcomes: readonly string[];
   readonly text: string;
-  /** The same, allowing a refusal to omit the state. */
+  /** A variant of `text` that allows a refusal to omit the state. */
   readonly briefText: string;
 }
 
 interface Queued {
   readonly step: ExecStep;
-  /** A disabled action that another one follows, whose state shows if this one changed anything. */
+  /**
+   * Set for a disabled action that is followed by another one. Its refusal may omit the state,
+   * because the later reply shows whether anything changed.
+   */
   readonly isBrief: boolean;
 }
 
-/** A batch that failed, while it is being repeated. */
+/** A failed batch that is being repeated step by step. */
 interface Suspicion {
   readonly error: AdapterError;
   /** The number of calls up to the end of the batch. */
@@ -39,12 +43,15 @@ interface Suspicion {
 
 export class ExecSubject {
   private process: AdapterProcess | undefined;
-  /** Calls performed and announced. `results[0]` is of the start, `results[i + 1]` of call `i`. */
+  /**
+   * The calls performed or announced. `results[0]` is the reply to the start request, and
+   * `results[i + 1]` is the reply to call `i`.
+   */
   private readonly calls: Queued[] = [];
   private readonly results: Result[] = [];
   private performed = 0;
   private view: CodeView | undefined;
-  /** The process has run calls that replay did not make, or has been lost. */
+  /** Set if the process has run calls that replay did not make, or has been discarded. */
   private mustRewind = false;
   private suspicion: Suspicion | undefined;
   private isStopped = false;
@@ -97,7 +104,8 @@ export class ExecSubject {
     const result = this.take(index);
     this.performed = index;
     if (result.refused === true) return false;
-    // The adapter was sent the first outcome, and cannot know which one replay expects.
+    // The request names the first outcome, because the adapter must not learn which one replay
+    // expects.
     const { outcomes } = this.calls[index - 1]!.step;
     return outcomes.length === 1 ? true : outcome(result.outcome ?? outcomes[0]!);
   }
@@ -113,7 +121,7 @@ export class ExecSubject {
     return index < this.results.length && !this.faultOf(index) && !this.hidesChange(index);
   }
 
-  /** Gets the result at `index`, with as many later ones as possible. */
+  /** Fetches the result at `index`, and as many later ones as possible. */
   private async fetch(index: number): Promise<void> {
     while (!this.isUsable(index)) {
       if (index >= this.results.length) await this.send(index);
@@ -122,7 +130,7 @@ export class ExecSubject {
     }
   }
 
-  /** How the result breaks the protocol, if it does. */
+  /** Describes how the result violates the protocol, if it does. */
   private faultOf(index: number): string | undefined {
     const { invalid, error, view, refused, outcome: named } = this.results[index]!;
     if (invalid !== undefined || error !== undefined) return invalid;
@@ -133,11 +141,14 @@ export class ExecSubject {
     return `the adapter's reply names the outcome ${JSON.stringify(named)}, which its greeting does not list for this call`;
   }
 
-  /** Whether this refusal has no state, and the next reported one shows that some refusal changed it. */
+  /**
+   * Whether this refusal omits the state, and the next reported state shows that a refusal changed
+   * it.
+   */
   private hidesChange(index: number): boolean {
     const { results } = this;
     if (results[index]!.view !== undefined || results[index]!.error !== undefined) return false;
-    // The first refusal of a series has answered for all of them.
+    // The check of the first refusal in a series already covered the rest.
     if (results[index - 1]!.view === undefined) return false;
     let next = index;
     while (results[next]?.refused === true && results[next]!.view === undefined) next += 1;

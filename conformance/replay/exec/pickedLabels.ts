@@ -20,7 +20,7 @@ const nodesPerTurn = 500;
 
 export interface PickedGraph {
   readonly graph: StateGraph;
-  /** By node: the labels whose arguments exist there, whether or not they are enabled. */
+  /** For each node, the labels whose arguments exist there, whether or not they are enabled. */
   readonly offerable: readonly Int32Array[];
 }
 
@@ -34,7 +34,7 @@ export class PickedLabels {
   private readonly labels: EdgeLabel[] = [];
   private readonly numbers = new Map<string, number>();
   private readonly ids: ValueIds;
-  /** By the engine's variable: its column in a state. */
+  /** For each of the engine's variables, its column in a state row. */
   private readonly columns: readonly number[];
 
   constructor(
@@ -57,7 +57,8 @@ export class PickedLabels {
       const targets = graph.labels.map((): number[] => []);
       for (let edge = first; edge < end; edge += 1)
         targets[graph.edgeLabel[edge]!]!.push(graph.edgeTarget[edge]!);
-      // Beyond an ACTION_CONSTRAINT the graph lacks steps that the actions have.
+      // A leaf at the bound of an ACTION_CONSTRAINT has no edges, even if actions are enabled
+      // there.
       const labels = hasLeaves && first === end ? [] : graph.labels;
       const found = labels.flatMap((label, i) => this.edgesOf(graph, node, label, targets[i]!));
       offerable.push(Int32Array.from(found, ({ label }) => label));
@@ -78,8 +79,8 @@ export class PickedLabels {
   }
 
   /**
-   * Completes each label with values that explain its step. `all` are the model's labels with their
-   * constant arguments, for steps that the trace does not label in full.
+   * Completes each label with picked values that explain its step. `all` lists the model's labels
+   * with their constant arguments, for steps that the trace does not label in full.
    */
   trace(trace: Trace, all: readonly EdgeLabel[], arity: (action: string) => number): Trace {
     const labels = trace.labels.map((given, at) => {

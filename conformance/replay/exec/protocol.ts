@@ -6,7 +6,10 @@ import { BadValueError } from '../../recording/decodeValue.ts';
 import type { JsonValue } from '../../recording/encodeValue.ts';
 import { isModelValue, type TlaValue } from '../../value/value.ts';
 
-/** A TLA+ value as the plain JSON that adapters receive, which any language decodes natively. */
+/**
+ * Converts a TLA+ value to the plain JSON that adapters receive, which any language decodes
+ * natively.
+ */
 export function toJson(value: TlaValue): JsonValue {
   if (typeof value === 'bigint') return { '#bigint': String(value) };
   if (typeof value !== 'object') return value;
@@ -115,7 +118,7 @@ function parseObject(line: string): Record<string, unknown> {
   throw new BadValueError('it is not a JSON object');
 }
 
-/** Describes a reply that was refused, with the start of its text. */
+/** Describes an invalid reply, quoting the start of its text. */
 export function invalidText(what: string, reason: string, line: string): string {
   const shown = line.replaceAll(/\p{Cc}/gu, ' ').trim();
   const cut = shown.length > 200 ? `${shown.slice(0, 199)}…` : shown;

@@ -1,4 +1,7 @@
-/** Turns reply lines into results. Tours revisit states, so each distinct line is decoded once. */
+/**
+ * Decodes an adapter's reply lines. Tours revisit states, so the result of each distinct line is
+ * cached.
+ */
 import type { CodeView } from '../../binding/binding.ts';
 import { BadValueError } from '../../recording/decodeValue.ts';
 import { ValueTable } from '../../value/table.ts';
@@ -21,7 +24,10 @@ export class Replies {
   private readonly known = new Map<string, Result>();
   private cachedChars = 0;
 
-  /** @param variables Those that every state must have: the spec's, less the hidden ones. */
+  /**
+   * @param variables The variables that every state must have: all of the spec's except hidden
+   * ones.
+   */
   constructor(
     private readonly shape: StateShape,
     private readonly variables: readonly string[],
@@ -37,7 +43,7 @@ export class Replies {
     return result;
   }
 
-  /** Adds a value of the model that was not known in advance. */
+  /** Registers a newly found value of a variable of the model, which invalidates the cache. */
   learn(variable: string, value: TlaValue): void {
     this.shape.addEntry(variable, value);
     this.known.clear();

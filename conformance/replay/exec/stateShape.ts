@@ -1,13 +1,13 @@
 /**
- * Decodes an adapter's plain JSON, in which sets look like sequences and model values like strings.
- * The kinds of value that the model has at each position decide. The state expected of a step is
- * never consulted, so decoding cannot make a wrong state look right.
+ * Decodes an adapter's plain JSON, in which sets look like sequences and model values look like
+ * strings. The ambiguity is resolved by the kinds of value that the model has at each position. The
+ * state expected after a step is never consulted, so decoding cannot make a wrong state look right.
  */
 import { BadValueError, decodeValue } from '../../recording/decodeValue.ts';
 import { entriesOf, isModelValue, modelValue, type TlaValue } from '../../value/value.ts';
 
 const depthMax = 200;
-/** Tuples may hold a different kind at each index. Beyond this, a sequence has one kind. */
+/** A tuple may hold a different kind at each index. Indices above this limit share one shape. */
 const tupleMax = 8;
 const noModelValues = { modelValues: new Set<string>() };
 
@@ -15,11 +15,11 @@ const noModelValues = { modelValues: new Set<string>() };
 export class StateShape {
   private readonly seen = new Set<TlaValue>();
   private readonly strings = new Set<string>();
-  /** Of the elements of sets. */
+  /** The shape of the elements of sets. */
   private element: StateShape | undefined;
-  /** Of the keys of records, functions and sequences. */
+  /** The shape of the keys of records, functions and sequences. */
   private key: StateShape | undefined;
-  /** Of all their values, and of the values by key. */
+  /** The shape of all their values together. `valueAt` has the shape for each key. */
   private anyValue: StateShape | undefined;
   private readonly valueAt = new Map<string, StateShape>();
   private hasSequences = false;
@@ -112,7 +112,10 @@ export class StateShape {
     return isRecord ? (Object.fromEntries(entries) as TlaValue) : new Map(entries);
   }
 
-  /** The explicit forms of recordings, for positions where the model has several kinds. */
+  /**
+   * Decodes the tagged forms of recordings, such as `#set`, for positions where the model has
+   * several kinds.
+   */
   private decodeTagged(
     json: Record<string, unknown>,
     tag: string,

@@ -1,4 +1,4 @@
-/** Starts an adapter, binds it to a model, and ends it afterwards whatever happens. */
+/** Starts an adapter, binds it to a model, and always stops it afterwards. */
 import { basename } from 'node:path';
 import { loadPicks } from '../../system/picks.ts';
 import type { BoundModel } from '../../model/bindingFiles.ts';
@@ -47,7 +47,7 @@ export async function openAdapter(o: ExecOptions): Promise<OpenAdapter> {
   const { module } = files;
   const words = commandWords(command);
   const pool = new AdapterPool({ words, cwd, onOutput }, basename(module, '.tla'));
-  // Replay has already judged how the processes that it used ended.
+  // Ignores errors, because replay has already checked how the processes that it used exited.
   const close = (): Promise<void> => pool.close().catch(() => undefined);
   try {
     const greeting = await greet(pool, o);
@@ -63,7 +63,7 @@ export async function openAdapter(o: ExecOptions): Promise<OpenAdapter> {
       binding: adapter.binding,
       path: module,
       files: { ...files, bound, ...(picks && { picked: picks.names }) },
-      // Nothing is known of the adapter's sources, so its results are never cached.
+      // The adapter's sources are unknown, so its results are never cached.
       closure: { entry: module, files: [], packages: [], opaque: `it runs ${command}` },
       hash: '',
     };
