@@ -1,7 +1,8 @@
-// The types of what a spec declares. Constants are typed by the cfg's values and overrides, and action arguments by
-// the quantifiers around them. Variables are typed by the type invariant, or else by what Init and the actions
-// assign.
-// Invariant: a variable of unknown type comes with the reason.
+// Infers the types of a spec's constants, variables and action arguments. Constants are typed by
+// the cfg's values and overrides, and action arguments by the enclosing quantifiers. Variables are
+// typed by the type invariant, or else by the values that Init and the actions assign.
+//
+// Invariant: An unknown type always carries the reason why it is unknown.
 
 import { readNext, type NextOptions } from '../spec/actions.ts';
 import type { Cfg, CfgConstant } from '../spec/cfg.ts';
@@ -28,7 +29,10 @@ import {
   type TlaType,
 } from './tlaType.ts';
 
-/** The type of a constant, or of an operator that the cfg overrides; undefined for other names. */
+/**
+ * Looks up the type of a constant, or of an operator that the cfg overrides. Returns undefined for
+ * other names.
+ */
 type Given = (name: string) => TlaType | undefined;
 
 export function givenTypes(syntax: SpecSyntax, cfg: Cfg): Given {
@@ -63,8 +67,8 @@ function replaced(syntax: SpecSyntax, { name, value }: CfgConstant, given: Given
 }
 
 /**
- * The type of a value, for constants that a cfg gives. Strings and numbers are widened,
- * because another cfg gives other values.
+ * Returns the type of a constant's value in the cfg. Strings and numbers are widened, because
+ * another cfg may assign different values.
  */
 
 function valueType(value: TlaValue): TlaType {
@@ -105,7 +109,10 @@ export interface TypedName {
 const typeNames = /^Type(s?OK|Ok|Inv|Invariant|Correct|Correctness)$/;
 const conjunctions = new Set(['$ConjList', '\\land']);
 
-/** Type invariants are sought among those that TLC checks, by their usual name, and in the cfg's other invariants. */
+/**
+ * Lists candidate type invariants in order of preference: checked invariants with "type" in their
+ * name, operators with a conventional name such as TypeOK, and then the cfg's other invariants.
+ */
 function typeInvariants(syntax: SpecSyntax, invariants: readonly string[]): Definition[] {
   const named = syntax.visible.filter(
     ({ kind, name, arity }) => kind === 'operator' && arity === 0 && typeNames.test(name),
@@ -115,7 +122,10 @@ function typeInvariants(syntax: SpecSyntax, invariants: readonly string[]): Defi
   return [...new Set([...own, ...named, ...checked])];
 }
 
-/** By variable: what `v \in S` and `v \subseteq S` in these conjuncts say. */
+/**
+ * Adds to `found` the variable types that conjuncts of the form `v \in S` or `v \subseteq S`
+ * declare.
+ */
 function declaredTypes(
   types: ExpressionTypes,
   expression: XmlElement,
@@ -139,7 +149,7 @@ function declaredTypes(
 
 const roundsMax = 30;
 
-/** Joins what is assigned to each variable until nothing changes. */
+/** Joins the types of the values assigned to each variable until they reach a fixed point. */
 function assignedTypes(
   types: ExpressionTypes,
   names: readonly string[],
@@ -194,16 +204,16 @@ export function variableTypes(
 }
 
 /**
- * Every place where Init or an action assigns a variable: `v = e`, `v \in S`, `v' = e`.
- * Operators are followed, with their parameters, as deeply as they nest.
+ * A place where Init or an action assigns a variable: `v = e`, `v \in S` or `v' = e`. The search
+ * for assignments follows operator calls and tracks their parameters.
  */
 
 interface Assignment {
   readonly variable: string;
   readonly expression: XmlElement;
-  /** `v' \in S` rather than `v' = e`. */
+  /** True for `v' \in S`, false for `v' = e`. */
   readonly isMember: boolean;
-  /** Recomputed each time: it depends on the types of variables known so far. */
+  /** Recomputed on each call, because the scope depends on the variable types inferred so far. */
   readonly scope: () => Scope;
 }
 
@@ -213,11 +223,13 @@ interface Walk {
   readonly types: ExpressionTypes;
   readonly primed: boolean;
   readonly found: Assignment[];
-  /** Why there may be others. */
+  /** Why the search may have missed assignments. */
   opaque?: string;
 }
 
-/** The formulas that assign variables; empty if the behaviours could not be read. */
+/**
+ * The formulas that assign variables. Empty if the spec's Init and Next could not be determined.
+ */
 export interface Assigning {
   readonly initials: readonly XmlElement[];
   readonly next: Definition | undefined;
@@ -298,7 +310,7 @@ function primedOf(types: ExpressionTypes, expression: XmlElement): XmlElement | 
 export interface ActionType {
   readonly name: string;
   readonly args: Readonly<Record<string, TlaType>>;
-  /** A binding may leave it out. */
+  /** Whether a binding may omit this action. */
   readonly isOptional: boolean;
 }
 

@@ -20,7 +20,10 @@ import {
   type TlaType,
 } from './tlaType.ts';
 
-/** One step of a path: a field's name, a literal number, or any argument. */
+/**
+ * One step of an EXCEPT path: a field name, a literal index or, if both are absent, any other
+ * argument.
+ */
 interface Step {
   readonly field?: string;
   readonly index?: number;
@@ -47,7 +50,7 @@ function exceptType(types: ExpressionTypes, expression: XmlElement, scope: Scope
   return type;
 }
 
-/** The old value at the place that is updated. */
+/** Returns the type of `@`, the old value at the path that an EXCEPT updates. */
 function atType(types: ExpressionTypes, expression: XmlElement, scope: Scope): TlaType {
   const [base, path] = expression.children.filter(({ name }) => name === 'OpApplNode');
   if (!base || !path) return types.unknown(expression, '@ outside of EXCEPT');
@@ -118,7 +121,10 @@ interface Bound {
   readonly domain: XmlElement;
 }
 
-/** The names a quantifier binds, by number; unlike `binders` of the syntax, those without bounds are left out. */
+/**
+ * Lists the names that a quantifier binds, as SANY node IDs, with their domains. Unlike
+ * `SpecSyntax.binders`, this omits unbounded names.
+ */
 export function boundsOf(expression: XmlElement): Bound[] {
   const all = child(expression, 'boundSymbols')?.children ?? [];
   return all.flatMap((bound) => {
@@ -273,7 +279,7 @@ function union(types: ExpressionTypes, expression: XmlElement, scope: Scope): Tl
   return { kind: 'set', of: join(a!.of, b!.of), ...(part && { part }) };
 }
 
-/** S \\ {"a"} excludes "a": a union of string literals stays one. */
+/** Set difference removes string literals from a union of literals, so `S \ {"a"}` excludes "a". */
 function difference(types: ExpressionTypes, expression: XmlElement, scope: Scope): TlaType {
   const whole = types.set(types.first(expression), scope);
   const less = types.set(types.second(expression), scope).of;
@@ -343,7 +349,7 @@ function select(types: ExpressionTypes, expression: XmlElement, scope: Scope): T
   return fieldOf(types, expression, types.of(types.first(expression), scope), name);
 }
 
-/** In a union, only the records that have the field count, because TLC evaluates no other. */
+/** In a union, only the records that have the field count, because TLC fails on the others. */
 function fieldOf(
   types: ExpressionTypes,
   expression: XmlElement,
@@ -419,7 +425,7 @@ function asSequence(type: TlaType): TlaType {
   return type;
 }
 
-/** Parameters and bound names, by SANY's numbers. */
+/** The types of parameters and bound names, keyed by SANY node ID. */
 export type Scope = ReadonlyMap<string, TlaType>;
 
 export const emptyScope: Scope = new Map();
@@ -427,9 +433,9 @@ const depthMax = 40;
 
 export class ExpressionTypes {
   readonly syntax: SpecSyntax;
-  /** The cfg's overrides of constants and operators. */
+  /** Looks up the type that the cfg gives to a constant or an overridden operator. */
   readonly #given: (name: string) => TlaType | undefined;
-  /** The types of variables as far as they are known. */
+  /** The variable types inferred so far. */
   readonly variables = new Map<string, TlaType>();
   readonly #values = new Map<string, TlaType>();
   #depth = 0;
@@ -439,7 +445,7 @@ export class ExpressionTypes {
     this.#given = given;
   }
 
-  /** An unknown type, with its reason and location. */
+  /** Creates an unknown type whose reason includes the expression's location. */
   unknown(expression: XmlElement, why: string): TlaType {
     const { file, line } = placeOf(spanOf(expression));
     return unknownType(`${file} line ${line}: ${why}`);
@@ -506,7 +512,7 @@ export class ExpressionTypes {
     }
     if (!operator.body) return this.unknown(expression, `${operator.name} has no definition`);
     const inner = this.inside(expression, operator, scope);
-    // A constant without parameters has one type wherever it occurs.
+    // A constant operator without parameters has the same type everywhere, so the type is cached.
     const isFixed = operator.arity === 0 && operator.level === 0 && scope.size === 0;
     const known = isFixed ? this.#values.get(operator.id) : undefined;
     if (known) return known;
@@ -515,7 +521,10 @@ export class ExpressionTypes {
     return type;
   }
 
-  /** The scope of an operator's body: the scope around a LET, and the parameters of this application. */
+  /**
+   * Returns the scope of an operator's body: the enclosing scope, which a LET definition can see,
+   * plus the parameter types of this call.
+   */
   inside(expression: XmlElement, operator: Definition, scope: Scope): Scope {
     if (operator.params.length === 0) return scope;
     const operands = this.syntax.operands(expression);
@@ -527,7 +536,7 @@ export class ExpressionTypes {
     return inner;
   }
 
-  /** The scope under the bound names of a quantifier, a CHOOSE, a function. */
+  /** Extends the scope with the names that a quantifier, CHOOSE or function constructor binds. */
   bind(expression: XmlElement, scope: Scope): Scope {
     const inner = new Map(scope);
     for (const { ids, isTuple, domain } of boundsOf(expression)) {
@@ -545,7 +554,10 @@ export class ExpressionTypes {
     return set.of;
   }
 
-  /** A set type, whose elements are unknown if the expression is not a recognizable set. */
+  /**
+   * Returns the expression's type as a set. The element type is unknown if the expression is not
+   * recognized as a set.
+   */
   set(expression: XmlElement, scope: Scope): SetType {
     const type = this.of(expression, scope);
     if (type.kind === 'set') return type;

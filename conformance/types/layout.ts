@@ -1,6 +1,6 @@
 /**
- * Lays generated code out as prettier does, with single quotes and at most 100 columns: on one line
- * where it fits, else one part a line.
+ * A small pretty-printer for generated code. It follows Prettier's layout, with single quotes and
+ * at most 100 columns: a list stays on one line if it fits, and otherwise has one element per line.
  */
 export type Doc = string | readonly Doc[] | ListDoc | UnionDoc;
 
@@ -34,7 +34,7 @@ export function list(
 
 const isList = (doc: Doc): doc is readonly Doc[] => Array.isArray(doc);
 
-/** On one line. */
+/** Renders a doc on one line. */
 function flat(doc: Doc): string {
   if (typeof doc === 'string') return doc;
   if (isList(doc)) return doc.map(flat).join('');
@@ -45,7 +45,10 @@ function flat(doc: Doc): string {
   return `${open}${space}${parts.map(flat).join(`${separator} `)}${space}${close}`;
 }
 
-/** The text of a doc that begins in this column of a line indented so far. */
+/**
+ * Renders a doc that starts at `column` of a line indented by `indent`. `after` is the number of
+ * columns to reserve for the text that follows it.
+ */
 export function laidOut(doc: Doc, indent: number, column: number, after = 1): string {
   const one = flat(doc);
   if (column + one.length + after <= widthMax || typeof doc === 'string') return one;
@@ -68,14 +71,19 @@ export function laidOut(doc: Doc, indent: number, column: number, after = 1): st
   const rows = parts.map((each, at) => {
     const text = laidOut(each, indent + 2, indent + 2);
     const end = at < parts.length - 1 ? separator : last;
-    // The bars of a union stand one step in.
+    // A union that is broken over lines indents its own bars, so one level of indentation is
+    // removed.
     const unindented = text.startsWith('\n') ? text.slice(1).replace(/^ {2}/gm, '') : pad + text;
     return `${unindented}${end}`;
   });
   return `${open}\n${rows.join('\n')}\n${' '.repeat(indent)}${close}`;
 }
 
-/** The last argument of a call, where it is bracketed and those before it are short; an object type. */
+/**
+ * Returns the last element if it can start on the line of the opening bracket. That is the case for
+ * an array or object that is a call's last argument and follows only plain text, and for an object
+ * type that is the only type argument.
+ */
 function huggedPart({ open, parts }: ListDoc): Doc | undefined {
   const last = parts.at(-1);
   if (last === undefined) return undefined;

@@ -11,7 +11,7 @@ import { shellWord } from '../sources/shellWord.ts';
 import { specClosure } from '../sources/specClosure.ts';
 import { withoutComments } from '../sources/specText.ts';
 
-/** Changes when the same spec would generate a different file. */
+/** The generator's version. Change it whenever the same spec would generate a different file. */
 const generator = 'types-1';
 const mark = '// bisim types ';
 
@@ -24,9 +24,12 @@ const headerSchema = z.object({
   from: z.string(),
   /** Hash of the spec, the modules that it extends, the cfg and the generator. */
   made: z.string(),
-  /** `made` ignores comments; files of the first release lack this, and their hash changes with a comment. */
+  /**
+   * Present if the source hash ignores comments. Files from the first release lack this field, and
+   * their hash changes when a comment does.
+   */
   form: z.literal(2).optional(),
-  /** Hash of the text below, ignoring its layout. */
+  /** Hash of the rest of the file, ignoring its layout. */
   text: z.string(),
 });
 
@@ -39,7 +42,7 @@ function madeFrom(o: MadeFrom): string {
   return madeOf(o, (path) => withoutComments(readFileSync(path, 'utf8')));
 }
 
-/** The hash in files of the first release, which includes the modules' comments. */
+/** Computes the source hash as the first release did, including the modules' comments. */
 const madeAtFirst = (o: MadeFrom): string => madeOf(o, (path) => hashFiles(dirname(path), [path]));
 
 function madeOf(o: MadeFrom, of: (path: string) => string): string {
@@ -48,7 +51,9 @@ function madeOf(o: MadeFrom, of: (path: string) => string): string {
   return hashParts([generator, o.from, ...named.sort(), readFileSync(o.cfg)]);
 }
 
-/** A formatter may change the layout; anything else is an edit. */
+/**
+ * Hashes generated text without its layout, so that running a formatter does not count as an edit.
+ */
 function textHash(text: string): string {
   return hashParts([text.replace(/[\s,;|()"']/g, '')]);
 }
@@ -71,7 +76,10 @@ export function headerLine(
   return `${mark}${JSON.stringify(header)}`;
 }
 
-/** Does a comment make it look stale? */
+/**
+ * Whether the file has the first release's header, for which a changed comment in the spec makes
+ * the file look stale.
+ */
 export function isOfFirstForm(text: string): boolean {
   const header = readHeader(text);
   return typeof header === 'object' && header.form === undefined;

@@ -1,12 +1,14 @@
 /**
- * Types of TLA+ values as this toolkit represents them in JavaScript, and how two of them join.
- * What must hold: `join` never loses a value: what either type allows, the joined one allows.
+ * The types of TLA+ values as the toolkit represents them in JavaScript, and the join of two types.
+ *
+ * Invariant: `join` never loses a value. The joined type admits every value that either operand
+ * admits.
  */
 
 export type TlaType =
   | { readonly kind: 'boolean' | 'string' | 'model' | 'none' }
   | { readonly kind: 'integer'; readonly min?: number; readonly max?: number }
-  /** Strings that the spec itself spells out. */
+  /** A union of string literals that appear in the spec. */
   | { readonly kind: 'literals'; readonly values: readonly string[] }
   | SetType
   | { readonly kind: 'sequence'; readonly of: TlaType }
@@ -14,21 +16,28 @@ export type TlaType =
   | RecordType
   | FunctionType
   | { readonly kind: 'union'; readonly parts: readonly TlaType[] }
+  /** A type that could not be inferred, with the reason in `why`. */
   | { readonly kind: 'unknown'; readonly why: string };
 
 export interface SetType {
   readonly kind: 'set';
   readonly of: TlaType;
-  /** Of a set of integers that is known whole: is it 1..n? A function over it is then an array. */
+  /**
+   * For a set of integers, whether it has the form 1..n; undefined if that is not known. A function
+   * over 1..n is represented as an array.
+   */
   readonly oneTo?: boolean;
-  /** What stands in it is not known: a subset, a bound variable. A function over it may be empty. */
+  /**
+   * True if the set may be any subset of the element type, as with SUBSET or a set filter. A
+   * function over such a set may be empty.
+   */
   readonly part?: boolean;
 }
 
 export interface RecordType {
   readonly kind: 'record';
   readonly fields: Readonly<Record<string, TlaType>>;
-  /** There may be other fields. */
+  /** True if the record may have further fields. */
   readonly open?: boolean;
 }
 
@@ -42,7 +51,7 @@ export const booleanType: TlaType = { kind: 'boolean' };
 export const integerType: TlaType = { kind: 'integer' };
 export const stringType: TlaType = { kind: 'string' };
 export const modelType: TlaType = { kind: 'model' };
-/** The elements of the empty set. */
+/** The bottom type, which has no values. It is the element type of the empty set. */
 export const noType: TlaType = { kind: 'none' };
 
 export function unknownType(why: string): TlaType {
@@ -53,7 +62,7 @@ export function setOf(of: TlaType): SetType {
   return { kind: 'set', of };
 }
 
-/** The first reason why something inside is unknown. */
+/** Returns the reason of the first unknown type nested in `type`, or undefined if there is none. */
 export function whyUnknown(type: TlaType): string | undefined {
   switch (type.kind) {
     case 'unknown':
@@ -81,7 +90,10 @@ function firstWhy(types: readonly TlaType[]): string | undefined {
   return undefined;
 }
 
-/** The type with every string of the spec taken as one of many: constants differ from cfg to cfg. */
+/**
+ * Widens string literals to `string` and integer ranges to `integer`, because constants differ
+ * between cfgs.
+ */
 export function generalised(type: TlaType): TlaType {
   switch (type.kind) {
     case 'literals':
@@ -115,7 +127,7 @@ export function joinAll(types: readonly TlaType[]): TlaType {
   return types.reduce(join, noType);
 }
 
-/** The least type that allows what either allows. */
+/** Returns the least upper bound of two types. */
 export function join(a: TlaType, b: TlaType): TlaType {
   if (a.kind === 'none') return b;
   if (b.kind === 'none') return a;
@@ -145,7 +157,10 @@ function put(parts: readonly TlaType[], at: number, part: TlaType): readonly Tla
   return parts.map((each, index) => (index === at ? part : each));
 }
 
-/** Both as one type where that loses little; undefined where a union says more. */
+/**
+ * Merges two types into one if that loses little precision. Returns undefined if a union is more
+ * precise.
+ */
 function merge(a: TlaType, b: TlaType): TlaType | undefined {
   if (isString(a) && isString(b)) return mergeStrings(a, b);
   if (a.kind === 'integer' && b.kind === 'integer') return mergeIntegers(a, b);
@@ -205,7 +220,10 @@ function mergeTuples(a: readonly TlaType[], b: readonly TlaType[]): TlaType {
   return { kind: 'tuple', parts: a.map((each, at) => join(each, b[at]!)) };
 }
 
-/** Records of the same fields that no literal field tells apart are one. */
+/**
+ * Merges records that have the same field names, unless a tag field distinguishes them and another
+ * field differs too.
+ */
 function mergeRecords(a: RecordType, b: RecordType): TlaType | undefined {
   const names = Object.keys(a.fields);
   const same = names.length === Object.keys(b.fields).length && names.every((n) => n in b.fields);

@@ -1,11 +1,16 @@
 /**
- * Types as TypeScript and as zod schemas. What must hold: both say the same of every value, in the
- * form in which bindings are given it; `satisfies` in the generated file lets the compiler check it.
+ * Renders TLA+ types as TypeScript types and as zod schemas.
+ *
+ * Invariant: The type and the schema admit the same values, in the representation that bindings
+ * receive. The generated file uses `satisfies`, so that the compiler checks this.
  */
 import { areDisjoint, type FunctionType, type TlaType } from './tlaType.ts';
 import { type Doc, list } from './layout.ts';
 
-/** How a function is represented: by its domain (see value/value.ts). */
+/**
+ * The JavaScript representation of a TLA+ function, which depends on its domain (see
+ * value/value.ts). `either` means that it is not known statically.
+ */
 type Form = 'object' | 'array' | 'map' | 'empty' | 'either';
 
 function formOf({ domain }: FunctionType): Form {
@@ -185,7 +190,7 @@ function unionSchema(parts: readonly TlaType[]): Doc {
     : call('z.discriminatedUnion', [quoted(tag), all]);
 }
 
-/** A field of literals that tells all records of a union apart. */
+/** Finds a discriminator: a field of string literals that distinguishes all records of a union. */
 function tagOf(parts: readonly TlaType[]): string | undefined {
   const records = parts.flatMap((each) => (each.kind === 'record' ? [each] : []));
   const [first] = records;

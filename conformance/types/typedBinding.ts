@@ -1,6 +1,9 @@
 /**
- * Bindings held to the types that `bisim types` makes of a spec. What must hold: an action that is
- * missing, or one too many arguments, does not compile; and a typed binding is a binding.
+ * Binding types that are checked against the types that `bisim types` generates from a spec.
+ *
+ * Invariants:
+ * - A binding that omits an action, or uses an argument that the spec lacks, does not compile.
+ * - Every typed binding is also an ordinary binding.
  */
 import type { Binding, ModelState } from '../binding/binding.ts';
 import type { RunningBinding } from '../binding/runningBinding.ts';
@@ -28,7 +31,10 @@ export type Bound<Code, Spec extends TypedSpec> = {
   ) => Code | readonly (Code | undefined)[] | undefined;
 };
 
-/** Every variable, so that a misspelt one is missed; with `hidden`, those that it does not name. */
+/**
+ * Requires a view of every variable (`Whole`), so that a misspelt name is a compile error. A
+ * binding that sets `hidden` may give a partial view (`Part`).
+ */
 type Seen<Spec extends TypedSpec, Whole, Part> =
   | ({ readonly hidden: readonly (keyof Spec['state'] & string)[] } & Part)
   | ({ readonly hidden?: never } & Whole);

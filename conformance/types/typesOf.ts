@@ -1,10 +1,15 @@
-// Generates the zod schemas and TypeScript types of a spec's constants, variables and action arguments under one cfg.
-// Java starts once, for SANY.
-// A second description of the state would drift, so `bisim types` derives types from `TypeOK` and the quantifiers of
-// `Next`. Omitted variables are inferred from assignments, with a warning. If that fails, they are typed as any TLA+
-// value. Hashes in the generated file reveal staleness without Java.
-// Invariants: the types admit every reachable state, and possibly more. The file compiles under --strict, and the
-// compiler checks the schemas against the types.
+// Generates the zod schemas and TypeScript types of a spec's constants, variables and action
+// arguments under one cfg. Java starts once, for SANY.
+//
+// A hand-written description of the state would drift from the spec, so `bisim types` derives the
+// types from `TypeOK` and the quantifiers of `Next`. Variables that `TypeOK` omits are inferred
+// from assignments, with a warning. If that fails, they are typed as any TLA+ value. Hashes in the
+// generated file reveal staleness without Java.
+//
+// Invariants:
+// - The types admit every reachable state, and possibly more.
+// - The generated file compiles under --strict, and the compiler checks the schemas against the
+//   types.
 
 import { basename } from 'node:path';
 import type { SpecFiles } from '../model/specFiles.ts';
@@ -94,7 +99,7 @@ const rows = (all: readonly Named[]): string =>
     })
     .join('');
 
-/** A union that is broken over lines begins on the next one. */
+/** Prepends a space, unless the text is a multi-line union, which starts on the next line. */
 const padded = (text: string): string => (text.startsWith('\n') ? text : ` ${text}`);
 
 function comment(type: TlaType): string {
@@ -156,7 +161,7 @@ function arrayText(names: readonly string[]): string {
 }
 
 function boundText(module: string): string {
-  // A module's name may begin with a digit, a type's may not.
+  // A module name may begin with a digit, but a TypeScript type name may not.
   const name = module.replace(/^MC/, '').replace(/^(?=\d)/, '_');
   return `export interface Spec {
   readonly state: State;
@@ -185,7 +190,7 @@ export interface SpecTypes {
 interface TypesOptions {
   /** The path of the generated file. */
   readonly out: string;
-  /** The module that it imports the toolkit from. Default: "bisim". */
+  /** The module from which the generated file imports the toolkit. Default: "bisim". */
   readonly from?: string;
   readonly jar?: string;
   readonly signal?: AbortSignal;
@@ -196,7 +201,7 @@ interface TypesText {
   readonly types: SpecTypes;
 }
 
-/** The spec's types, before they are printed. */
+/** Infers a spec's types, without rendering them as source text. */
 export async function inferTypes(
   files: Pick<SpecFiles, 'module' | 'cfg' | 'libraryPaths'>,
   o: Pick<TypesOptions, 'jar' | 'signal'> = {},
@@ -219,7 +224,7 @@ export async function inferTypes(
   const { initials, next } = behaviour.found ?? { initials: [], next: undefined };
   const { invariants } = cfg;
   const variables = variableTypes(types, declarations.variables, { initials, next, invariants });
-  // An operator constant is part of the spec, not a value that a binding could be given.
+  // An operator constant is part of the spec, and not a value that a binding could receive.
   const valued = declarations.constants.filter(
     (name) => !declarations.operatorConstants.includes(name),
   );
@@ -251,13 +256,19 @@ export async function inferTypes(
   };
 }
 
-/** Empty types would be mistaken for those of the algorithm. */
+/**
+ * Throws if the module contains a PlusCal algorithm that has not been translated yet. Its empty
+ * types would otherwise be mistaken for those of the algorithm.
+ */
 function refuseUntranslated({ module, variables }: SpecDeclarations, path: string): void {
   const next = variables.length === 0 ? translateNext(path) : undefined;
   if (next !== undefined) throw new SpecError('no-actions', `${module} has no variables`, next);
 }
 
-/** A spec that SANY reads has types, whatever shape its behaviours are written in. */
+/**
+ * Returns a `SpecError` as a message instead of throwing it, so that every spec that SANY parses
+ * gets types, even if its Init and Next cannot be analyzed.
+ */
 function attempt<T>(read: () => T): { readonly found?: T; readonly why?: string } {
   try {
     return { found: read() };

@@ -1,7 +1,10 @@
 /**
- * The verb `types`: writes the generated file beside the spec, or says whether it still is what the
- * spec makes. What must hold: no file of the user's own is overwritten, and no file is left half
- * written.
+ * Implements the `types` command, which writes the generated file next to the spec or, with
+ * --check, reports whether that file is current.
+ *
+ * Invariants:
+ * - A file that the user wrote is never overwritten.
+ * - No file is left half written.
  */
 import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
@@ -45,7 +48,10 @@ export async function writeTypes(o: WriteTypesOptions): Promise<Outcome> {
   return o.check ? checked(o, out, files) : written(o, out, files);
 }
 
-/** Hashes tell, and need no Java, but for files of the first release: a comment changed those. */
+/**
+ * Checks the file by its hashes, which needs no Java. The hashes of the first release also changed
+ * with comments, so such a file is compared with regenerated text before it is reported as stale.
+ */
 async function checked(o: WriteTypesOptions, out: string, files: SpecFiles): Promise<Outcome> {
   const file = relative(o.cwd, out);
   const text = existsSync(out) ? readFileSync(out, 'utf8') : undefined;
@@ -78,8 +84,9 @@ async function checked(o: WriteTypesOptions, out: string, files: SpecFiles): Pro
 }
 
 /**
- * Below its first line, which holds the hashes; laid out in whichever way. Older versions exported more, and asked for the
- * end of a PlusCal algorithm as for any action.
+ * Normalizes a generated file for comparison, by dropping the first line (the hashes) and the
+ * layout. `export` and `?` are dropped too, because older versions exported more names and did not
+ * make the termination action of a PlusCal algorithm optional.
  */
 const bodyOf = (text: string): string =>
   text.slice(text.indexOf('\n')).replace(/\bexport\b|[\s,;|()"'?]/g, '');
@@ -162,7 +169,7 @@ function plain(types: SpecTypes): TypesReport['types'] {
   };
 }
 
-/** Whole or not at all. */
+/** Writes the file atomically, by renaming a temporary file. */
 function replace(path: string, text: string): void {
   makeFolder(dirname(path));
   const fresh = `${path}.${process.pid}.tmp`;

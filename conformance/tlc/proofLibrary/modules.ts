@@ -75,7 +75,7 @@ const modules: Readonly<Record<string, LibraryModule>> = {
   SequencesExtForkTheorems: { extends: ['SequencesExtTheorems'] },
 };
 
-/** Each module of theorems has a twin that includes their proofs. */
+/** Each module of theorems has a `_proofs` variant that also includes the proofs. */
 const withProofs = Object.keys(modules)
   .filter((name) => /(?:Theorems|Induction)$/.test(name))
   .map((name): [string, LibraryModule] => [`${name}_proofs`, { extends: [name, 'TLAPS'] }]);

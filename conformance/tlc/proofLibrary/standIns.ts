@@ -19,7 +19,10 @@ function reachable(
   return found;
 }
 
-/** The modules whose definitions enter this one's namespace. Those of `Name == INSTANCE M` do not. */
+/**
+ * Lists the modules whose definitions enter this module's namespace, which excludes those imported
+ * as `Name == INSTANCE M`.
+ */
 function unqualifiedImports(code: string): string[] {
   const clauses = code.matchAll(/(==\s*)?\b(?:EXTENDS|INSTANCE)\s+(\w+(?:\s*,\s*\w+)*)/g);
   return [...clauses].flatMap(([, named, list = '']) => (named ? [] : words(list)));
@@ -33,8 +36,9 @@ function definedNames(code: string): string[] {
 }
 
 /**
- * By module, the names that the user defines in a namespace shared with it. A stand-in must omit them: releases of
- * the library differ in what they export, and SANY resolves a duplicate in favor of the first with only a warning.
+ * Maps each module to the names that the user defines in a namespace shared with that module. A
+ * stand-in must omit these names: releases of the library differ in what they export, and SANY
+ * resolves a duplicate in favor of the first definition, with only a warning.
  */
 function clashingNames(sources: ReadonlyMap<string, string>): Map<string, Set<string>> {
   const parsed = new Map(
@@ -69,11 +73,11 @@ function moduleText(name: string, module: LibraryModule, omitted?: ReadonlySet<s
   ].join('\n');
 }
 
-/** The text of each stand-in that the modules `roots` need, by module name. */
+/** Returns the text of each stand-in that the `roots` modules need, keyed by module name. */
 export function proofStandIns(roots: readonly string[], read: ReadModule): Map<string, string> {
   const sources = new Map<string, string>();
   const missing = new Map<string, LibraryModule>();
-  // Any word may be an import: an unused stand-in is harmless.
+  // Every word is treated as a possible import, because an unused stand-in is harmless.
   reachable(roots, (name) => {
     const text = read(name);
     const module = libraryModules.get(name) ?? ioModules.get(name);

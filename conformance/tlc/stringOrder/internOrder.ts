@@ -1,6 +1,6 @@
-// TLC orders strings and model values by when it first interned their text, and CHOOSE returns the
-// first match in that order. This reproduces it: the cfg's values, SANY's predefined names, every
-// token in the order of parsing, then string literals in the order of semantic analysis.
+// Reproduces the order in which TLC interns strings and model values. TLC sorts them in that order,
+// and CHOOSE returns the first match. The order is: the cfg's values, SANY's predefined names,
+// every token in parse order, and then string literals in the order of semantic analysis.
 
 import { cfgTokens } from '../cfgTokens.ts';
 import { isModuleStart, moduleTokens } from './moduleTokens.ts';
@@ -9,7 +9,7 @@ import { predefinedRolling, predefinedStable } from './predefined.ts';
 export interface InternInput {
   readonly root: string;
   readonly cfg: string;
-  /** True for TLC 1.8. */
+  /** True for TLC 1.8, the rolling release. */
   readonly rolling: boolean;
   readonly textOf: (module: string) => string | undefined;
 }
@@ -76,15 +76,18 @@ function startsWithBinder(tokens: readonly string[], at: number): boolean {
 }
 
 interface Bracket {
-  /** How many literals precede it. */
+  /** The number of string literals before this bracket. */
   readonly start: number;
   readonly mayBeSetMap: boolean;
-  /** Quantifiers whose colon is still to come. */
+  /** The number of quantifiers whose colon has not been read yet. */
   binders: number;
   deferred?: readonly string[];
 }
 
-/** In the order of the text, except that S is analyzed before e in `{e : x \in S}`. */
+/**
+ * Lists a module's string literals in source order, except that SANY analyzes S before e in `{e : x
+ * \in S}`.
+ */
 function literalsOf({ tokens }: Module): readonly string[] {
   const literals: string[] = [];
   const open: Bracket[] = [];
@@ -105,7 +108,10 @@ function literalsOf({ tokens }: Module): readonly string[] {
   return literals;
 }
 
-/** Strings and model values. The names of constants and properties are not interned here. */
+/**
+ * Lists the strings and model values in a cfg. TLC does not intern the names of constants and
+ * properties at this stage.
+ */
 function cfgValues(cfg: string): readonly string[] {
   const tokens = cfgTokens(cfg, 'the cfg').map(({ text }) => text);
   let depth = 0;
@@ -133,11 +139,12 @@ export function internOrder(input: InternInput): readonly string[] {
 }
 
 /**
- * A cfg under which TLC uses this order, whatever modules it reads afterwards. TLC interns the cfg
- * first and ignores undeclared constants. A cfg has no escapes, so strings that need one are omitted.
+ * Returns a cfg that forces TLC to use this order, whatever modules it reads afterwards. This works
+ * because TLC interns the cfg first and ignores undeclared constants. A cfg has no escape
+ * sequences, so strings that need one are omitted.
  */
 export function withStringOrder(cfg: string, order: readonly string[]): string {
   const words = order.filter((word) => /^[ !#-[\]-~\xa0-\xff]*$/.test(word));
-  // On the first line, so that the line numbers in TLC's errors stay right.
+  // Prepend to the first line, so that the line numbers in TLC's errors stay correct.
   return `CONSTANT BisimStringOrder = {${words.map((word) => `"${word}"`).join(', ')}} ${cfg}`;
 }

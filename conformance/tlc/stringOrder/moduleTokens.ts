@@ -17,7 +17,7 @@ const tokenPattern = [
   // The label of a proof step.
   String.raw`<(?:\d+|[+*])>\w*\.*`,
   String.raw`[WS]F_|\w+`,
-  // `S\T` is a set difference, so only known operators are taken whole.
+  // `S\T` is a set difference, so only known backslash operators are read as one token.
   ...[...predefinedStable, '\\A', '\\E', '\\AA', '\\EE', '\\forall', '\\exists']
     .filter((text) => /^\\\w/.test(text) && text !== '\\o')
     .sort((a, b) => b.length - a.length)

@@ -17,7 +17,9 @@ interface SpecModules {
 
 export type ModuleTexts = (name: string) => string | undefined;
 
-/** By the hash of the jar, then by module name. */
+/**
+ * Caches the text of the modules bundled with TLC, keyed by the jar's hash and then by module name.
+ */
 const bundled = new Map<string, ReadonlyMap<string, string>>();
 
 function bundledIn({ path, sha256 }: Jar): ReadonlyMap<string, string> {
@@ -46,7 +48,7 @@ function providedText(
       if (file?.isFile() && file.size <= specBytesMax)
         return guardPlaceholders(name, readFileSync(path, 'utf8'));
     } catch {
-      // A file that cannot be read is not staged either.
+      // An unreadable file is not staged for TLC either, so it counts as missing.
     }
   }
   return undefined;
@@ -61,7 +63,7 @@ export function moduleTexts(o: SpecModules, jar: Jar): ModuleTexts {
     (standIns ??= proofStandIns([basename(o.module, '.tla')], provided)).get(name);
 }
 
-/** The order that TLC uses when it checks `o.module` under this cfg. */
+/** Returns the string order that TLC uses when it checks the root module under this cfg. */
 export function specOrder(o: SpecModules, cfg: string, jar: Jar): readonly string[] {
   const root = basename(o.module, '.tla');
   return internOrder({ root, cfg, rolling: jar.rolling, textOf: moduleTexts(o, jar) });
