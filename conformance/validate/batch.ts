@@ -1,6 +1,8 @@
 /**
- * One JVM, many traces: how far each of them got. Invariants: a trace that makes TLC fail (a
- * recorded value of a kind that the spec cannot compare) costs no other trace its verdict.
+ * Runs many traces in one TLC process and reports how many events of each were matched.
+ *
+ * Invariant: A trace that makes TLC fail, for example with a recorded value of a type that the spec
+ * cannot compare, does not prevent a verdict on any other trace.
  */
 import { UsageError } from '../sources/usageError.ts';
 import type { GeneratedModule } from '../tlc/stage.ts';
@@ -16,7 +18,7 @@ export type TlcLimits = Pick<
   'module' | 'libraryPaths' | 'jar' | 'signal' | 'timeoutMs' | 'memoryMb'
 >;
 
-/** TLC's run of a generated module. */
+/** Runs TLC on a generated module. */
 export async function runGenerated(
   o: TlcLimits,
   made: { readonly module: GeneratedModule; readonly cfg: string },
@@ -33,7 +35,7 @@ export async function runGenerated(
 }
 
 export interface Violated {
-  /** How many events were complete in the offending state. */
+  /** The number of events that had been matched in the violating state. */
   readonly at: number;
   /** An index into the model's requirements. */
   readonly requirement: number;
@@ -47,13 +49,15 @@ export interface Failure {
 }
 
 export interface Reached {
-  /** By trace: the latest violation of a requirement, on any behaviour that was tried. */
+  /**
+   * For each trace index, the latest violation of a requirement on any behaviour that TLC explored.
+   */
   readonly violated: ReadonlyMap<number, Violated>;
-  /** By trace: how many events were matched; -1: no initial state fits. */
+  /** For each trace index, the number of matched events, or -1 if no initial state matches. */
   readonly matched: readonly number[];
-  /** By trace: what TLC said where it failed on it. */
+  /** For each trace index on which TLC failed, TLC's error. */
   readonly failures: ReadonlyMap<number, Failure>;
-  /** TLC was ended by a limit or a signal before it was done. */
+  /** Set if a limit or a signal stopped TLC before it finished. */
   readonly cut?: { readonly kind: string; readonly message: string };
   readonly seconds: number;
   readonly jar: string;
@@ -62,7 +66,10 @@ export interface Reached {
 
 const reachLine = /^<<"@bisim", (\d+), (\d+)>>$/;
 
-/** Runs the traces with these numbers; `build` writes their module, numbered from 1 in their order. */
+/**
+ * Checks `count` traces, and reruns the remaining ones whenever one makes TLC fail. `run` must run
+ * TLC on the traces with the given indexes, which its module numbers from 1 in that order.
+ */
 export async function reachAll(
   count: number,
   run: (numbers: readonly number[]) => Promise<TlcResult>,
@@ -82,7 +89,7 @@ export async function reachAll(
     takeViolated(tlc.prints, numbers, violated);
     if (tlc.verdict === 'ok') continue;
     if (tlc.verdict === 'unknown') {
-      cut = { kind: tlc.kind ?? 'unknown', message: tlc.message ?? 'TLC was ended.' };
+      cut = { kind: tlc.kind ?? 'unknown', message: tlc.message ?? 'TLC was stopped.' };
       break;
     }
     if (tlc.kind !== 'evaluation' && tlc.kind !== 'assert') throw refused(tlc);
@@ -117,7 +124,10 @@ function takeViolated(
   }
 }
 
-/** The traces left to run once the one that TLC failed on is known, or halves of them. */
+/**
+ * Returns the batches to rerun after TLC failed. If the failing trace is known, this records its
+ * failure and drops it. Otherwise it bisects the batch.
+ */
 function without(
   tlc: TlcResult,
   numbers: readonly number[],
@@ -137,10 +147,13 @@ function without(
   return [numbers.slice(0, middle), numbers.slice(middle)];
 }
 
-/** The generated module did not run at all: the spec, its cfg or the binding is at fault. */
+/**
+ * Creates the error for a generated module that did not run at all, which means that the spec, its
+ * cfg or the binding is at fault.
+ */
 function refused(tlc: TlcResult): Error {
   const place = tlc.location ? `${tlc.location.file}:${tlc.location.line}: ` : '';
-  const message = `TLC refuses the model: ${place}${tlc.message ?? tlc.kind ?? 'no reason given'}`;
+  const message = `TLC rejects the model: ${place}${tlc.message ?? tlc.kind ?? 'no reason given'}`;
   return new UsageError(
     'spec',
     message,
@@ -148,7 +161,10 @@ function refused(tlc: TlcResult): Error {
   );
 }
 
-/** For one validation, and at least one for each evaluator. */
+/**
+ * The number of corrupted copies (negative controls) per validation. The engine and TLC each get at
+ * least one.
+ */
 const corruptedTraces = 3;
 const corruptedEvents = 20;
 
@@ -159,12 +175,15 @@ export interface BatchRun {
 }
 
 export interface Corrupted {
-  /** Position in the batch of the trace it is a copy of. */
+  /** The index of the original trace in the batch. */
   readonly of: number;
   readonly trace: ModuleTrace;
 }
 
-/** Copies of the beginnings of some traces, their last event corrupted. */
+/**
+ * Creates negative controls: prefixes of the shortest traces and of the longest one, each with its
+ * last event corrupted.
+ */
 export function corruptedCopies(
   batch: readonly PlannedTrace[],
   plan: TracePlan,
@@ -187,7 +206,7 @@ export interface TlcContext {
 }
 
 interface BatchOptions extends TlcContext {
-  /** How many copies were corrupted for others. */
+  /** The number of corrupted copies that the engine has already checked. */
   readonly corruptedBefore: number;
 }
 

@@ -68,7 +68,8 @@ shareClass(StepRefused, 'StepRefused');
 /** Options for {@link createOracle}. */
 export interface OracleOptions {
   /**
-   * A directory in the project, against whose root paths are resolved. Default: the current one.
+   * A directory inside the project. Paths are resolved against the project's root. Default: the
+   * current directory.
    */
   readonly from?: string;
   /** Time limit per step, in milliseconds. Default: 60,000. */
@@ -80,7 +81,10 @@ const limits = { timeoutMs: 60_000, memoryMb: 1_024, signal: new AbortController
 /** The time limit for finding the nearest action of a refused step. */
 const explainingMs = 5_000;
 
-/** No step is checked under constants that the spec excludes. */
+/**
+ * Throws if the cfg's constants violate an ASSUME, so that no step is checked under constants that
+ * the spec excludes.
+ */
 async function refuseConstants(program: Program, { name }: { readonly name: string }) {
   const at = await runYielding(falseAssumption(program), limits);
   if (at === undefined) return;
@@ -104,8 +108,8 @@ export async function createOracle<S>(
   { from = process.cwd(), timeoutMs = limits.timeoutMs }: OracleOptions = {},
 ): Promise<StepOracle<S>> {
   if (binding.hidden !== undefined && binding.hidden.length > 0) {
-    const message = `the binding hides ${binding.hidden.join(', ')}, and a step is judged by all variables`;
-    throw new UsageError('hidden', message, 'Show them in its view, or record runs and validate.');
+    const message = `the binding hides ${binding.hidden.join(', ')}, but checking a step requires all variables`;
+    throw new UsageError('hidden', message, 'Include them in its view, or record runs and validate those.');
   }
   const files = await modelFiles(binding, { from }, projectRoot(from));
   const { module, libraryPaths, cfg } = files;
@@ -139,9 +143,12 @@ export async function createOracle<S>(
 
 type View = Readonly<Record<string, TlaValue | undefined>>;
 
-/** The two views of a step as states. Both are read again for each step, since the code may mutate them. */
+/**
+ * Converts the views before and after a step to engine states. Both views are read again for every
+ * step, because the code may mutate them.
+ */
 class StepViews {
-  /** The states of the last step, in the order of the variables. */
+  /** The states before and after the last step, with values in the order of the variables. */
   readonly now: Value[] = [];
   readonly next: Value[] = [];
 
@@ -159,7 +166,8 @@ class StepViews {
         const old = (before as View)[name];
         const value = (after as View)[name];
         if (old === undefined || value === undefined) throw this.#missing(name);
-        // Most steps begin where the last one has ended.
+        // Most steps start in the state where the previous step ended, so its converted values are
+        // reused.
         const known = (now[i] = fromTla(old, next[i]));
         next[i] = value === old ? known : fromTla(value, known, old);
       }
@@ -169,7 +177,7 @@ class StepViews {
     }
   }
 
-  /** One line for each variable that the step changes. */
+  /** Returns one line for each variable that the step changes. */
   changes(): string[] {
     return this.variables.flatMap((name, i) => {
       const [old, changed] = [this.now[i]!, this.next[i]!];
@@ -179,6 +187,6 @@ class StepViews {
 
   #missing(name: string): UsageError {
     const message = `the view has no ${name}, which ${this.model} has`;
-    return new UsageError('missing-variable', message, 'Show all variables of the spec.');
+    return new UsageError('missing-variable', message, 'Include all variables of the spec in the view.');
   }
 }

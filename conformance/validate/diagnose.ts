@@ -1,8 +1,11 @@
-// Diagnoses a rejection with TLC, by running the trace again up to its failure. There TLC prints the
-// state, the first false guard, the action's results, the enabled steps, and other steps that would fit.
-// The additions to the module do not change how far the trace gets. They precede its steps, one of which
-// may make TLC fail, and what is least likely to fail is printed first. A diagnosis never changes a
-// verdict, and one that fails still reports what is known.
+// Diagnoses a rejection with TLC, by running the trace again up to the rejected event. At that
+// point, TLC prints the state, the first false guard, the action's results, the enabled steps, and
+// other steps that would match.
+//
+// The diagnostic additions to the module do not change how many events match. They come before the
+// module's own steps, one of which may make TLC fail, and the output that is least likely to fail
+// is printed first. A diagnosis never changes a verdict, and a diagnosis that fails still reports
+// its partial findings.
 
 import { fromTla } from '../engine/fromTla.ts';
 import { patternOf } from '../recording/pattern.ts';
@@ -49,7 +52,7 @@ interface Guard {
   readonly formula: string;
 }
 
-/** An action of hundreds of conjuncts would make a module too large to be worth it. */
+/** Limits the size of the generated module for actions with hundreds of conjuncts. */
 const guardsMax = 80;
 
 class GuardReader {
@@ -66,7 +69,7 @@ class GuardReader {
     return new GuardReader(syntax, await readSources({ ...o, names: syntax.modules }));
   }
 
-  /** In the order of the definition; empty if it cannot be split. */
+  /** Returns the action's guards in source order, or none if its definition cannot be split. */
   guardsOf(action: string): readonly Guard[] {
     const syntax = this.#syntax;
     const imported = syntax.visible.filter(({ name }) => name.endsWith(`!${action}`));
@@ -139,7 +142,10 @@ class GuardReader {
   }
 }
 
-/** Registers of TLC that count what was printed; far from those of the traces. */
+/**
+ * The TLC registers (TLCGet, TLCSet) that count printed items. Their numbers are far above those of
+ * the traces' registers.
+ */
 const counters = { states: 1_000_001, results: 1_000_002, enabled: 1_000_003, fits: 1_000_004 };
 const statesMax = 3;
 const resultsMax = 20;
@@ -150,15 +156,15 @@ interface DiagnosisQuestion {
   readonly plan: TracePlan;
   /** The event that was not matched. */
   readonly event: PlannedEvent;
-  /** How many events were. */
+  /** The number of events that were matched before it. */
   readonly matched: number;
-  /** How many states are shown; `statesMax` if not given. */
+  /** The maximum number of states to print. Default: `statesMax`. */
   readonly shownMax?: number;
-  /** The guards of the spec's actions, by number. */
+  /** The guards of the spec's actions, keyed by action number. */
   readonly guards: ReadonlyMap<number, readonly Guard[]>;
 }
 
-/** Separates an answer from what the spec itself prints. */
+/** Ends a diagnostic message, to separate it from anything that the spec itself prints. */
 const answerEnd = '"@bisim."';
 
 const print = (head: string, value?: string): string =>
@@ -212,7 +218,10 @@ function stateLines({ plan, event }: DiagnosisQuestion): string[] {
   return lines;
 }
 
-/** Prints the number of the first guard that is false; 0 where all are true. */
+/**
+ * Generates an operator that prints the index of the first false guard, and nothing if all guards
+ * are true.
+ */
 function guardLines(
   { action, given }: PlannedCall,
   part: number,
@@ -221,7 +230,8 @@ function guardLines(
 ): string[] {
   const declared = model.actions.at(action);
   if (declared === undefined) return [`BisimGuards${part} == TRUE`];
-  // The arguments come first: outside the sets of Next no guard is true.
+  // The arguments are checked first, because no guard holds for arguments outside the sets that
+  // Next quantifies over.
   const all = [
     { name: 'args', formula: 'TRUE', answer: `outside ${part}` },
     ...(guards.get(action) ?? []).map(({ formula }, k) => ({
@@ -240,7 +250,10 @@ function guardLines(
   return [...holds, `BisimGuards${part} ==\n  ${chain.join('')}TRUE`];
 }
 
-/** What the recorded action, with the recorded arguments, makes of the state. */
+/**
+ * Generates an operator that prints the successor states of the recorded action with the recorded
+ * arguments.
+ */
 function resultLines({ spec }: TracePlan, isLast: string, part: number): string[] {
   const { variables } = spec.declarations;
   const after = variables.map((name, i) => `  /\\ ${print(`after ${i}`, `${name}'`)}`);
@@ -276,13 +289,16 @@ function enabledLines({ spec }: TracePlan): string[] {
   return [
     ...lists,
     ...fits,
-    // The first of the states tells; the counter then stands above what it may print.
+    // Only the first state lists its enabled steps. After that, the counter exceeds the limit of 0.
     `BisimList == BisimHere /\\ ${once} /\\ (IF ${disjuncts.map((_, i) => `BisimList${i}`).join(' /\\ ')} THEN FALSE ELSE FALSE)`,
     `BisimElsewhere == BisimHere /\\ (${disjuncts.map((_, i) => `BisimFit${i}`).join(' \\/ ')})`,
   ];
 }
 
-/** One printed answer: its head's words, and the value that follows it. */
+/**
+ * One diagnostic message that TLC printed: the words of its header line, and the value that
+ * follows.
+ */
 export interface Answer {
   readonly head: readonly string[];
   readonly value: string;
@@ -302,18 +318,18 @@ function answersIn({ prints }: Pick<TlcResult, 'prints'>): Answer[] {
 
 interface DiagnoseOptions extends TlcContext {
   readonly trace: PlannedTrace;
-  /** How many events were matched; -1: no initial state fits. */
+  /** The number of matched events, or -1 if no initial state matches. */
   readonly matched: number;
-  /** What TLC said where it could not evaluate the step. */
+  /** TLC's error message, if it could not evaluate the step. */
   readonly failure: string | undefined;
-  /** False: only where it failed is said, TLC is not asked again. */
+  /** Whether to run TLC again. If false, the diagnosis gives only the position of the rejection. */
   readonly ask: boolean;
 }
 
-/** Of initial states so many are looked at for the nearest. */
+/** The maximum number of initial states that are searched for the nearest one. */
 const initialMax = 100;
 
-/** Stands for a guard: the arguments are none that Next gives the action. */
+/** A pseudo guard index, which means that Next never passes these arguments to the action. */
 const outside = -1;
 
 export async function diagnose(o: DiagnoseOptions): Promise<Rejection> {
@@ -326,14 +342,17 @@ export async function diagnose(o: DiagnoseOptions): Promise<Rejection> {
   };
   if (matched < 0 && o.ask) return { ...known, ...(await startOf(o)) };
   if (event === undefined || !o.ask)
-    return { ...known, incomplete: 'TLC was not asked; validate this trace alone' };
+    return { ...known, incomplete: 'TLC was not run again; validate this trace on its own' };
   const guards = await guardsFor(o, event);
   const withGuards = await asked(o, event, guards);
   const answers = withGuards ?? (await asked(o, event, new Map())) ?? [];
   return { ...known, ...read(answers, { ...o, event, guards }) };
 }
 
-/** No initial state fits: which is nearest to what was recorded, and what differs. */
+/**
+ * Diagnoses a trace that matches no initial state, by finding the initial state nearest to the
+ * recorded one and listing the differences.
+ */
 async function startOf(o: DiagnoseOptions): Promise<Partial<Rejection>> {
   const { plan, model, trace, limits } = o;
   const [event] = trace.events;
@@ -361,7 +380,7 @@ async function startOf(o: DiagnoseOptions): Promise<Partial<Rejection>> {
   };
 }
 
-/** TLC wraps what it has to say in words about itself. */
+/** Extracts the reason from a TLC error message, without TLC's surrounding boilerplate. */
 export function ownWords(message: string): string {
   const [, said] = /exception was a [\w.$]+\s*: ?([\s\S]+)$/.exec(message) ?? [];
   const [reason = ''] = (said ?? message).split(/\s+TLC was unable to fingerprint/);
@@ -381,7 +400,10 @@ async function guardsFor(
   return new Map(named);
 }
 
-/** TLC's answers; undefined where the module was refused: a guard that cannot stand by itself. */
+/**
+ * Runs the diagnosis module and returns its messages. Returns undefined if TLC rejects the module,
+ * which happens when a guard is not valid outside its definition.
+ */
 async function asked(
   { plan, model, trace, matched, limits }: DiagnoseOptions,
   event: PlannedEvent,
@@ -401,7 +423,7 @@ interface Reading extends DiagnoseOptions {
   readonly guards: ReadonlyMap<number, readonly Guard[]>;
 }
 
-/** What one state, or one result of the action, is: by column, as numbers of `values`. */
+/** A state, or a result of the action, as one `ValueTable` ID per variable. */
 type Row = number[];
 
 interface StateAnswer {
@@ -421,7 +443,7 @@ function answersAs(values: ValueTable, answers: readonly Answer[], plan: TracePl
   const states: StateAnswer[] = [];
   const results: Row[] = [];
   const calls: Record<'enabled' | 'fits', NamedCall[]> = { enabled: [], fits: [] };
-  /** Each state that the recording allows tells its own. */
+  /** Several candidate states may print the same call, so duplicates are dropped. */
   const told = new Set<string>();
   for (const { head, value } of answers) {
     const [kind, first, second] = head;
@@ -448,7 +470,7 @@ function answersAs(values: ValueTable, answers: readonly Answer[], plan: TracePl
 function read(answers: readonly Answer[], o: Reading): Partial<Rejection> {
   const values = new ValueTable();
   const { states, results, calls } = answersAs(values, answers, o.plan);
-  // Of several states the one that came furthest into a composed event tells most.
+  // The state that got furthest through the steps and guards of the event is the most informative.
   const best = states.reduce<StateAnswer | undefined>(
     (a, b) => (a && furthest(a, b) ? a : b),
     undefined,
@@ -460,7 +482,7 @@ function read(answers: readonly Answer[], o: Reading): Partial<Rejection> {
   const differences = falseGuard === undefined ? differencesOf(values, best, results, o) : [];
   const fits = calls.fits.filter((call) => !isRecorded(call, o.event));
   return {
-    // TLC may look twice at one state, the second time to say where it failed.
+    // TLC may evaluate a state twice, the second time to report where it failed.
     states: new Set(states.map(({ row }) => row.join(' '))).size,
     state,
     ...calls,
@@ -483,7 +505,10 @@ function stateOf(
   );
 }
 
-/** The call that the recording itself names is no news. */
+/**
+ * Whether this is the call that the event itself records, which is not worth suggesting as an
+ * alternative.
+ */
 function isRecorded({ action, args }: NamedCall, { event }: PlannedEvent): boolean {
   const recorded = argumentTexts(event);
   const same = Object.entries(args).every(([name, value]) => (recorded[name] ?? value) === value);
@@ -524,7 +549,7 @@ function falseGuardOf({ falseGuard }: StateAnswer, o: Reading): FalseGuard | und
   return { action: o.model.actions.at(action)?.name ?? '', text, ...location };
 }
 
-/** The sets that Next takes the action's arguments from. */
+/** Describes, as a false guard, the conditions that Next places on the action's arguments. */
 function outsideOf(number: number, { model }: Reading): FalseGuard {
   const { name, params, routes } = model.actions.at(number)!;
   const text = (expression: XmlElement): string => model.text(spanOf(expression));
@@ -545,7 +570,10 @@ function outsideOf(number: number, { model }: Reading): FalseGuard {
   };
 }
 
-/** Recorded against the nearest result of the action, in the variables the event speaks of. */
+/**
+ * Compares the recorded values with the action's nearest result, in the variables that the event
+ * constrains.
+ */
 function differencesOf(
   values: ValueTable,
   best: StateAnswer,

@@ -23,16 +23,20 @@ interface EngineValidatorOptions {
 }
 
 interface EngineResults {
-  /** By the trace as it was given. */
+  /** The results of the traces that the engine decided, keyed by the original trace. */
   readonly settled: ReadonlyMap<PlannedTrace, Judgement>;
   /** Why the engine left a trace undecided. */
   readonly errors: ReadonlyMap<PlannedTrace, Error>;
+  /** The negative controls: corrupted copies of traces, which must all be rejected. */
   readonly knownBad: { readonly rejected: number; readonly total: number };
 }
 
-/** With less it is not tried. */
+/** The engine is not tried with less memory than this. */
 const memoryMbMin = 16;
-/** A corrupted copy that needs more steps is replaced by one of a single event. */
+/**
+ * A corrupted copy that needs more search steps than this is replaced by a copy with a single
+ * event.
+ */
 const corruptedStepsMax = 20_000;
 
 export const isUndecided = (error: unknown): error is Error =>
@@ -54,14 +58,15 @@ export class EngineValidator {
   readonly #o: EngineValidatorOptions;
   readonly #totalMs: number;
   #until = 0;
-  /** By the constants of a run. */
+  /** Caches a model for each distinct set of run constants. */
   readonly #runs = new Map<string, Promise<RunModel>>();
   readonly #settled = new Map<PlannedTrace, Judgement>();
   readonly #errors = new Map<PlannedTrace, Error>();
 
   constructor(o: EngineValidatorOptions) {
     this.#o = o;
-    // For all runs together. TLC may have to start over.
+    // The engine gets half of the time limit for all runs together, because TLC may have to start
+    // over.
     this.#totalMs = (o.limits.timeoutMs ?? Infinity) / 2;
   }
 
@@ -74,7 +79,8 @@ export class EngineValidator {
     const end = performance.now() + this.#totalMs;
     const hasMemory = this.#limits.memoryMb >= memoryMbMin;
     const traces = given.filter(({ events }) => hasMemory && events.length > 0);
-    // Traces that exceed their share get the time that the others left over.
+    // In a second round, traces that exceeded their time share get the time that the others did not
+    // use.
     await this.#share(await this.#share(traces, end), end);
     const knownBad = await this.#negativeControl();
     return { settled: this.#settled, errors: this.#errors, knownBad };

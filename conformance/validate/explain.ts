@@ -41,7 +41,7 @@ export interface Stuck {
 type Findings = Generator<Partial<Rejection>, void>;
 
 const allowance = { timeoutMs: 5000, memoryMb: 256 };
-/** The number of equally near results that are compared in detail. */
+/** The maximum number of equally near results that are compared in detail. */
 const comparedMax = 50;
 const enabledPerAction = 12;
 const fitsMax = 5;
@@ -63,7 +63,9 @@ function collected(known: Rejection, findings: Findings): Rejection {
 const shown = ({ plan }: RunModel, state: State): StateText =>
   formatState(plan.spec.declarations.variables, state);
 
-/** The candidate that differs in the fewest variables, then in the fewest parts of them. */
+/**
+ * Returns the candidate that differs in the fewest variables, and among those in the fewest parts.
+ */
 function nearest<T>(
   candidates: readonly T[],
   countOf: (candidate: T) => number,
@@ -99,7 +101,10 @@ function* startFindings(run: RunModel, starts: readonly RecordedStart[]): Findin
     yield { states: all.length, state: shown(run, best), differences: differencesOf(best) };
 }
 
-/** Without `isDetailed`, finds only the violated property, if there is one. */
+/**
+ * Explains why an event was rejected. If `isDetailed` is false, this finds only the violated
+ * property, if there is one.
+ */
 export function explainEvent(run: RunModel, stuck: Stuck, isDetailed = true): Rejection {
   const { event, lastMatched, states, assertion } = stuck;
   const known = { ...bareRejection(event, lastMatched), states: states.length };
@@ -161,14 +166,14 @@ class Diagnosis {
     yield* this.#alternatives([at, ...positions.filter((each) => each !== at)], call, patterns);
   }
 
-  /** The recorded arguments of one of the event's steps, by parameter. */
+  /** Returns the recorded arguments of one of the event's steps, keyed by parameter name. */
   #patterns(part: number): ReadonlyMap<string, Pattern> {
     const { action, args } = this.event.steps[part]!;
     const params = this.run.plan.model.actions.at(action)?.params ?? [];
     return new Map(args.flatMap((each, i) => (each ? [[params[i]!, each] as const] : [])));
   }
 
-  /** The columns that did not change as recorded. */
+  /** Returns the indexes of the variables that did not change as recorded. */
   #misfits({ state, base = state }: Position, next: State): number[] {
     return this.#observed.changes.flatMap((holds, i) =>
       holds?.(base[i]!, next[i]!) === false ? i : [],
@@ -200,13 +205,17 @@ class Diagnosis {
     return { variable, recorded, expected: textOf(next), parts: [] };
   }
 
-  /** The steps enabled at the first position, and those with the recorded effect that are most like the recorded call. */
+  /**
+   * Yields the steps that are enabled at the first position, and then the steps that have the
+   * recorded effect and are most similar to the recorded call.
+   */
   *#alternatives(
     positions: readonly Position[],
     call: Call | undefined,
     patterns: ReadonlyMap<string, Pattern>,
   ): Findings {
-    // Counts the recorded arguments and fields that a step lacks. Another action counts as one more.
+    // Counts the recorded arguments and fields that a step does not match. A different action adds
+    // one.
     const costOf = ({ action, args }: Transition): number =>
       [...patterns].reduce(
         (sum, [param, pattern]) => sum + distance(pattern, args.get(param)),
@@ -254,6 +263,6 @@ function callsOf(steps: readonly Transition[], max: number): NamedCall[] {
       action,
       args: Object.fromEntries([...args].map(([param, value]) => [param, textOf(value)])),
     }));
-  // The engine enumerates sets in hash order.
+  // Sort for stable output, because the engine enumerates sets in hash order.
   return calls.sort((a, b) => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1)).slice(0, max);
 }

@@ -35,7 +35,10 @@ const sliceMs = 50;
 const shownNotesMax = 100;
 const withoutFollow = 'Validate the finished file without --follow.';
 
-/** `path` is `-` for standard input. Aborting `o.signal` returns the result so far. */
+/**
+ * Validates a log while it is being written. `path` is `-` for standard input. Aborting the signal
+ * returns the result so far.
+ */
 export async function followTrace(
   bound: ValidationTarget,
   path: string,

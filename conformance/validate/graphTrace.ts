@@ -1,4 +1,5 @@
-// Matches traces on a stored state graph, which needs no Java, by the same rules as on the engine.
+// Matches traces against a stored state graph. This needs no Java, and follows the same rules as
+// matching with the engine.
 
 import { isSame } from '../engine/filters.ts';
 import { textOf } from '../engine/tlaValues.ts';
@@ -22,11 +23,11 @@ import {
 import { recordedStarts } from './runModel.ts';
 import { namedSteps, type TraceRules } from './tracePlan.ts';
 
-/** One step, as far as it was observed. */
+/** One step of a trace, which may be only partly observed. */
 export interface SeenStep {
   readonly action?: string;
   readonly args?: Readonly<Record<string, TlaValue>>;
-  /** Variables after the step: all of them, or those that were seen. */
+  /** The values of the observed variables after the step. */
   readonly state?: Readonly<Record<string, TlaValue>>;
 }
 
@@ -52,7 +53,10 @@ export function seenSteps(trace: Trace | NamedTrace, parameterNames: ParameterNa
   });
 }
 
-/** A first step without an action is the initial state. The `line` of an event is its step's number. */
+/**
+ * Converts steps to a run. A first step without an action is the initial state. Each event's `line`
+ * is its step number.
+ */
 export function runOf(steps: readonly SeenStep[]): Run {
   const file = 'the trace';
   const events = steps.map(({ action, args = {}, state = {} }, i): RecordedEvent => ({
@@ -108,7 +112,10 @@ export class GraphMatch {
     return { steps: steps.length === 0 ? ['any'] : steps, changes };
   }
 
-  /** For each step of one path that fits the matched events, the edges that it can have been. */
+  /**
+   * Picks one path that matches the matched events, and returns the candidate graph edges for each
+   * of its steps.
+   */
   edges(): number[][] {
     const path = [...this.result.pathBack()].reverse();
     return path.slice(1).map((to, i) => {
@@ -122,7 +129,10 @@ export class GraphMatch {
     });
   }
 
-  /** Why a run that `runOf` made is rejected: the step, what differs, and what the model allows. */
+  /**
+   * Explains why a run from `runOf` was rejected: the failing step, the differences, and the steps
+   * that the model allows.
+   */
   rejectionLines(): string[] {
     const { matched } = this.result;
     const [last, event] = [this.run.events[matched - 1], this.run.events[matched]];

@@ -32,8 +32,9 @@ import { specErrorText, specUsageError, vacuousText, verdictOf } from './verdict
 import { rejectedRun } from './rejectedRun.ts';
 
 /**
- * A step that changed a variable before any event named it, although its event listed all changes.
- * If the variable is named later, it was observed all along, and that step did not match.
+ * A step that changed a variable that no event had named yet, although the step's event claimed to
+ * list all changes. If a later event names the variable, then it was observed all along, and this
+ * step did not match.
  */
 interface UnrecordedChange extends Stuck {
   readonly column: number;
@@ -42,7 +43,7 @@ interface UnrecordedChange extends Stuck {
 
 interface Candidate {
   readonly state: State;
-  /** The first such step for each variable. */
+  /** The first unrecorded change of each variable on the path to this state. */
   readonly unrecorded: readonly UnrecordedChange[];
 }
 
@@ -106,7 +107,10 @@ export class IncrementalValidator {
     return this.#isOpen;
   }
 
-  /** Returns false once the verdict is final. The limits of time and memory apply to each event. */
+  /**
+   * Checks the next event. Returns false once the verdict is final. The time and memory limits
+   * apply to each event separately.
+   */
   push(recorded: RecordedEvent): boolean {
     if (!this.#isOpen) return false;
     this.#events += 1;
@@ -168,7 +172,10 @@ export class IncrementalValidator {
     return { state, unrecorded };
   }
 
-  /** Without a binding, a variable is observed if any event of the run names it. */
+  /**
+   * Marks variables as observed, and drops the candidates that changed them without a record.
+   * Without a binding, a variable is observed if any event of the run names it.
+   */
   #observe(names: Iterable<string>): void {
     if (this.bound.binding !== undefined) return;
     const columns = this.plan.observe(names);
@@ -194,7 +201,7 @@ export class IncrementalValidator {
     this.#undecided = `${place}: ${error.message}. Validate the finished file instead, which can also use TLC.`;
   }
 
-  /** The outcome if the run ended here. */
+  /** Returns the outcome as if the run ended here. */
   outcome({
     notes = [],
     doubts = [],

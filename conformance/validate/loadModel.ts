@@ -1,6 +1,9 @@
 /**
- * The spec and cfg that recordings are held to, read once per content. Invariants: the key names
- * all that decides a verdict on the side of the spec: every module, the cfg, the jar.
+ * Loads the spec and cfg that recordings are checked against, and caches the parsed spec by
+ * content.
+ *
+ * Invariant: The cache key covers every input on the spec's side that can affect a verdict: all
+ * modules, the cfg and the TLC jar.
  */
 import { cacheKey, type Cache } from '../sources/cache.ts';
 import { isStillAsync } from '../sources/contentHash.ts';
@@ -26,7 +29,7 @@ interface ModelFilesGiven {
   readonly module: string;
   readonly cfg: string;
   readonly libraryPaths: readonly string[];
-  /** What the binding calls its actions. */
+  /** The names of the binding's actions. */
   readonly bound?: readonly string[] | undefined;
   readonly jar?: JarOptions;
   readonly signal?: AbortSignal;
@@ -36,7 +39,7 @@ interface ModelFilesGiven {
 }
 
 export interface CheckedFormula extends Requirement {
-  /** As a generated module writes it. */
+  /** The formula as TLA+ text for the generated module. */
   readonly text: string;
   readonly preamble: readonly string[];
 }
@@ -44,7 +47,7 @@ export interface CheckedFormula extends Requirement {
 export interface LoadedModel {
   readonly spec: SpecBehaviour;
   readonly cfg: Cfg;
-  /** The names of all model values of the cfg. */
+  /** The names of all model values in the cfg. */
   readonly modelValues: ReadonlySet<string>;
   readonly syntax: SpecSyntax;
   readonly text: TextAt;
@@ -52,14 +55,19 @@ export interface LoadedModel {
   readonly key: string;
   readonly required: readonly CheckedFormula[];
   readonly unsupported: readonly Unsupported[];
-  /** The order of strings under which the model is checked. */
+  /**
+   * The order of strings under which the model is checked, which determines the result of CHOOSE.
+   */
   readonly stringOrder: readonly string[];
 }
 
 const keyOf = async (o: ModelFilesGiven, cfg: Cfg): Promise<string> =>
   cacheKey([await contentKey(o), 'validate-1', JSON.stringify([cfg, o.bound, o.skipProperties])]);
 
-/** May a verdict on this model be kept? Not of a spec that picks at random, nor of one edited meanwhile. */
+/**
+ * Whether a verdict on this model may be cached. It may not if the spec makes random choices, or
+ * was edited after it was loaded.
+ */
 export async function isLasting(o: ModelFilesGiven, { key }: LoadedModel): Promise<boolean> {
   try {
     const text = cfgText(o.cfg);
@@ -116,7 +124,9 @@ function withoutSkipped(cfg: Cfg, { skipProperties = false }: ModelFilesGiven): 
   };
 }
 
-/** Bare names in the values of constants, as TLC itself reads them. */
+/**
+ * Collects the model values in the cfg's constants. Like TLC, this treats every bare name as one.
+ */
 export function modelValuesIn(cfg: Cfg): ReadonlySet<string> {
   const names = new Set<string>();
   const table = new ValueTable();
@@ -125,7 +135,7 @@ export function modelValuesIn(cfg: Cfg): ReadonlySet<string> {
     try {
       modelValuesOf(table.value(table.parse(value)), names);
     } catch (error) {
-      // TLC will say what is wrong with it.
+      // A malformed value is ignored here, because TLC reports it later.
       if (!(error instanceof ValueError)) throw error;
     }
   }

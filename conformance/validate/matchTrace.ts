@@ -21,9 +21,9 @@ export type EventStep<C = Call> =
 export type Comparison = (old: Value, next: Value) => boolean;
 
 export interface TraceEvent<C = Call> {
-  /** At least one. */
+  /** Never empty. */
   readonly steps: readonly EventStep<C>[];
-  /** By variable; undefined where it may take any value. */
+  /** One comparison per variable; undefined if the variable may take any value. */
   readonly changes: readonly (Comparison | undefined)[];
 }
 
@@ -39,7 +39,10 @@ export interface MatchRules<C = Call> {
   readonly silentMax?: number;
   /** The first requirement that a step, or the state that it leads to, violates. */
   readonly violatedBy?: (now: State, next: State) => Requirement | undefined;
-  /** A diagnosis continues past violations, to see whether they cause the rejection. */
+  /**
+   * Continues past violations instead of dropping those states. A diagnosis uses this to find out
+   * whether a violation caused the rejection.
+   */
   readonly keepsUnsafe?: boolean;
 }
 
@@ -47,7 +50,7 @@ export interface Position {
   readonly state: State;
   /** How many steps of the current event have been taken. */
   readonly part: number;
-  /** The state before the first of them. */
+  /** The state before the current event's first step. */
   readonly base?: State | undefined;
   /** The number of silent steps since the previous event. */
   readonly silent: number;
@@ -55,7 +58,7 @@ export interface Position {
   readonly violated?: Requirement | undefined;
 }
 
-/** Keeps the first of the items whose rows are equal. */
+/** Removes duplicates: of the items with equal rows, only the first remains. */
 export function distinct<T>(items: readonly T[], rowOf: (item: T) => State): readonly T[] {
   if (items.length < 2) return items;
   const seen = new Map<number, State[]>();
@@ -91,7 +94,7 @@ export class Stepper<C = Call> {
     this.silentMax = rules.silent?.length ? (rules.silentMax ?? 0) : 0;
   }
 
-  /** Where a step leads, whatever the event observed. */
+  /** Returns the successor states of a step, regardless of what the event observed. */
   results(step: EventStep<C>, now: State): readonly State[] {
     if (step === 'stutter') return [now];
     if (step === 'any') return [...this.system.successors(now), now];
@@ -99,7 +102,10 @@ export class Stepper<C = Call> {
     return found.length === 0 && step.isOptional ? [now] : found;
   }
 
-  /** Takes the event's next step. Its result is compared only after the last one. */
+  /**
+   * Takes the event's next step. The result is compared with the recording only after the last
+   * step.
+   */
   take(event: TraceEvent<C>, at: Position): readonly Position[] {
     const { state, part, base = state } = at;
     const results = this.results(event.steps[part]!, state);
@@ -114,7 +120,10 @@ export class Stepper<C = Call> {
     return this.#moved(at, states, { part: at.part, base: at.base, silent: at.silent + 1 });
   }
 
-  /** The positions from which the event's last step starts, or an earlier one that is never enabled. */
+  /**
+   * Returns the positions just before the event's last step or, if an earlier step is never
+   * enabled, just before that step.
+   */
   approach(event: TraceEvent<C>, from: readonly State[]): readonly Position[] {
     let positions = this.#withSilent(from.map((state) => ({ state, part: 0, silent: 0 })));
     for (let part = 1; part < event.steps.length; part++) {
@@ -125,7 +134,7 @@ export class Stepper<C = Call> {
     return positions;
   }
 
-  /** The ends of all the ways in which the event matches. */
+  /** Returns every position that can be reached by matching the whole event. */
   through(event: TraceEvent<C>, from: readonly State[]): readonly Position[] {
     return this.approach(event, from).flatMap((at) =>
       at.part === event.steps.length - 1 ? this.take(event, at) : [],
@@ -152,11 +161,11 @@ export class Stepper<C = Call> {
   }
 }
 
-/** The processes of a run, whose events may interleave in any order that respects their causes. */
+/** The processes of a run, whose events may interleave in any order that respects causality. */
 export interface Interleaving {
-  /** By process: the indexes of its events, in order. */
+  /** One lane per process, which lists the indexes of its events in order. */
   readonly lanes: readonly (readonly number[])[];
-  /** By process and event. */
+  /** The causal dependencies of each event, indexed by lane and then by position in the lane. */
   readonly causes: readonly (readonly (readonly Cause[])[])[];
 }
 
@@ -167,7 +176,10 @@ export interface MatchOptions<C = Call> extends MatchRules<C> {
   readonly interleaving?: Interleaving | undefined;
   /** The search gives up after this many steps. */
   readonly stepsMax?: number;
-  /** Retains the whole path. Otherwise a long search forgets what it cannot return to. */
+  /**
+   * Retains the whole path. Otherwise, a long search discards the nodes that it cannot backtrack
+   * to.
+   */
   readonly keepsPath?: boolean;
 }
 
@@ -185,13 +197,19 @@ export interface MatchResult {
   readonly verdict: 'accepted' | 'rejected' | 'unknown';
   /** -1 if there is no state to start in. */
   readonly matched: number;
-  /** The indexes of all events: those that matched, then the one to blame, then the rest. */
+  /**
+   * The indexes of all events: first the matched ones, then the one blamed for the rejection, then
+   * the rest.
+   */
   readonly order: readonly number[];
-  /** The states after the matched events; all of them if the trace is rejected. */
+  /** The states after the matched events. The list is complete only if the trace is rejected. */
   readonly states: readonly State[];
-  /** Set if this ended the search. */
+  /** Set if a failed assertion ended the search. */
   readonly assertion?: FailedAssertion;
-  /** Walks back from a state after the matched events, as far as the search remembers. */
+  /**
+   * Iterates backwards from a state after the matched events, over the nodes that the search has
+   * retained.
+   */
   readonly pathBack: (isEnd?: (state: State) => boolean) => Iterable<PathState>;
 }
 
@@ -203,7 +221,10 @@ export interface Events<C = Call> {
 
 export const stepsMaxDefault = 1_000_000;
 
-/** Yields now and then, so that the caller can enforce its limits and serve other work. */
+/**
+ * Matches events against the system. The generator yields periodically, so that the caller can
+ * enforce its limits and do other work.
+ */
 export function matchTrace<C>(
   system: System<C>,
   events: Events<C>,
@@ -221,13 +242,16 @@ export function runSync<T>(search: Generator<void, T>): T {
 }
 
 interface Node extends Position {
-  /** The lane of an event that is partly taken. */
+  /** The lane of the event in progress, if only some of its steps have been taken. */
   readonly lane: number;
-  /** By lane: how many events have matched. */
+  /** The number of matched events in each lane. */
   readonly at: readonly number[];
 }
 
-/** The nodes that a search has reached, as rows: the variables, `counters` numbers, and `at`. */
+/**
+ * The nodes that a search has visited. Each row holds the variables, four counters (part, lane,
+ * base and silent), and `at`.
+ */
 interface Visited {
   readonly table: StateTable;
   readonly parents: Int32List;
@@ -238,12 +262,12 @@ interface Furthest {
   readonly node: Node;
   readonly matched: number;
   readonly states: State[];
-  /** Holds its path, which the search may have dropped while backtracking. */
+  /** Retains this node's path, which the search itself may have discarded. */
   readonly visited: Visited;
 }
 
 const counters = 4;
-/** Beyond this many nodes, a search that has nothing to backtrack to forgets them. */
+/** Beyond this many visited nodes, a search that has nothing to backtrack to discards them. */
 const visitedMax = 20_000;
 const stepsPerTurn = 32;
 
@@ -253,11 +277,11 @@ class Search<C> {
   readonly #lanes: Interleaving['lanes'];
   #visited: Visited;
   readonly #bases: StateTable;
-  /** The stack: nodes, and how many of their alternatives have been tried. */
+  /** The depth-first stack: node numbers, each with the number of alternatives tried so far. */
   readonly #open: { readonly number: number; tried: number }[] = [];
   readonly #row: Value[] = [];
   #furthest: Furthest | undefined;
-  /** By lane: the most events that any order has matched. */
+  /** For each lane, the highest number of its events that any order has matched. */
   readonly #most: number[] = [];
 
   constructor(
@@ -292,7 +316,8 @@ class Search<C> {
       try {
         successors = this.#successors(node, lane);
       } catch (error) {
-        // With several lanes, the order that led here is only a guess.
+        // With several lanes, the order that led here is only a guess, so the assertion cannot
+        // reject the trace.
         if (!(error instanceof FailedAssertion) || !isOrdered) throw error;
         return { ...this.#result(), matched: node.at[0]!, states: [node.state], assertion: error };
       }
@@ -307,7 +332,7 @@ class Search<C> {
     return this.#result();
   }
 
-  /** The lanes whose next event may happen now, in the given order of the events. */
+  /** Returns the lanes whose next event may happen now, sorted by the given order of the events. */
   #ready({ part, lane, at }: Node): readonly number[] {
     const causes = this.options.interleaving?.causes;
     if (part > 0 || causes === undefined) return [lane];
@@ -319,7 +344,9 @@ class Search<C> {
       .sort((a, b) => next(a) - next(b));
   }
 
-  /** By the next step of a lane, or by a silent step. */
+  /**
+   * Returns the nodes reached by the lane's next step, or by a silent step if `lane` is undefined.
+   */
   #successors(node: Node, lane: number | undefined): readonly Node[] {
     if (lane === undefined)
       return this.#stepper
@@ -384,7 +411,7 @@ class Search<C> {
 
   #order(): readonly number[] {
     const lanes = this.#lanes;
-    // The order of one lane is known, and its path may have been forgotten.
+    // A single lane has only one order, and its path may have been discarded.
     if (this.#furthest === undefined || lanes.length === 1) return lanes.flat();
     const { node } = this.#furthest;
     const taken: number[] = [];
@@ -394,7 +421,7 @@ class Search<C> {
       if (lane >= 0) taken.push(lanes[lane]![before[lane]!]!);
       at = before;
     }
-    // An event that no order passes says more than one that others pass.
+    // Prefer to blame an event that no order matches over one that some other order matches.
     const ready = this.#ready(node);
     const lane = ready.find((each) => this.#most[each] === node.at[each]) ?? ready[0];
     const blamed = lane === undefined ? undefined : lanes[lane]![node.at[lane]!];

@@ -124,7 +124,7 @@ function partText({ at, code, model }: PartDifference): string {
   return `${at}: ${code}, expected ${model}`;
 }
 
-/** The variables in which two rows of value ids differ. */
+/** Returns the variables in which two rows of value IDs differ. */
 export function variableDiffs(o: Columns, recorded: Ids, expected: Ids): VariableDiff[] {
   return rowDifferences(o, recorded, expected).map(({ variable, code, model, parts }) => ({
     variable,
@@ -142,7 +142,7 @@ function exactDifference(variable: string, recorded: TlaValue, value: Value): Va
   return { variable, recorded: values.format(code), expected: values.format(model), parts };
 }
 
-/** The first of the items with the least cost. */
+/** Returns the first item with the lowest cost. */
 export function cheapest<T>(items: Iterable<T>, costOf: (item: T) => number): T | undefined {
   let best: { item: T; cost: number } | undefined;
   for (const item of items) {

@@ -1,7 +1,9 @@
-// Recordings of one run order the events of each process, and other events only through messages and
-// times. If the order of the clocks is not a behaviour of the spec, TLC searches for one that is. It
-// reports that none exists only after trying all, and an order that it finds is checked again like any
-// other trace, so this search never decides a verdict.
+// Uses TLC to search for a valid interleaving of the recordings of one run.
+//
+// The recordings order the events within each process, but order events of different processes only
+// through messages and timestamps. If the clock order is not a behaviour of the spec, TLC searches
+// for an order that is. It reports that none exists only after trying all of them. An order that it
+// finds is checked again like any other trace, so this search never decides a verdict by itself.
 
 import { causesOf, type Cause, type Place } from '../recording/causes.ts';
 import { groupLanes } from '../recording/lanes.ts';
@@ -14,13 +16,13 @@ import type { PlannedEvent, PlannedTrace } from './tracePlan.ts';
 
 export interface OrderQuestion extends TlcContext {
   readonly trace: PlannedTrace;
-  /** How many events were matched in the order of the clocks. */
+  /** The number of events that matched in clock order. */
   readonly matched: number;
-  /** No more steps are looked at by one search. */
+  /** The maximum number of steps that one search explores. */
   readonly stepsMax: number;
 }
 
-/** An event, and its place in the order of the clocks. */
+/** An event, and its position in clock order. */
 export interface Numbered {
   readonly planned: PlannedEvent;
   readonly at: number;
@@ -30,29 +32,31 @@ export type Recordings = readonly (readonly Numbered[])[];
 
 export interface SearchRules {
   readonly causes: readonly (readonly (readonly Cause[])[])[];
+  /** How many positions an event may be away from clock order. */
   readonly near: number;
+  /** Whether there are few enough orders to search them all at once. */
   readonly isShort: boolean;
 }
 
-/** No order of those that were to be tried comes to its end. */
+/** The search tried every permitted order, and none matched all events. */
 export interface Stuck {
   readonly kind: 'stuck';
-  /** By recording: how many of its events the order that came furthest has. */
+  /** For each recording, the number of its events in the order that got furthest. */
   readonly at: readonly number[];
-  /** By recording: how many any order has. */
+  /** For each recording, the highest number of its events that any order matched. */
   readonly most: readonly number[];
 }
 
 export interface Strange {
   readonly kind: 'strange';
-  /** After these events TLC cannot evaluate what another one recorded. */
+  /** The events that were matched before TLC failed to evaluate the next one. */
   readonly order: readonly PlannedEvent[];
   readonly why: string;
 }
 
 export type Searched =
   | { readonly kind: 'fits'; readonly order: readonly PlannedEvent[] }
-  /** Not every order was looked at, and none of the others fits. */
+  /** The search is inconclusive: no order that it tried matches, but it did not try all. */
   | { readonly kind: 'open'; readonly why: string }
   | Stuck
   | Strange;
@@ -86,7 +90,10 @@ async function searchOrder(
   return stuckIn(tlc, recordings.length);
 }
 
-/** By recording and event, as TLA+ text: of each set one place must have been reached. */
+/**
+ * Returns the preconditions of each event as TLA+ text, indexed by recording and event. Each is a
+ * set of sets of positions, and one position of every inner set must have been reached.
+ */
 function needsOf(recordings: Recordings, { causes, near }: SearchRules): string[][] {
   return recordings.map((events, own) => {
     const passed = recordings.map(() => 0);
@@ -109,7 +116,10 @@ const setText = (places: readonly Place[]): string =>
 
 const tupleIn = (text: string): number[] => (text.match(/\d+/g) ?? []).map(Number);
 
-/** TLC's counterexample as the order it is: at each step one recording is an event further. */
+/**
+ * Extracts the order of events from TLC's counterexample, in which each step advances one recording
+ * by one event.
+ */
 function orderIn({ trace = [] }: TlcResult, recordings: Recordings): PlannedEvent[] {
   const order: PlannedEvent[] = [];
   const taken = recordings.map(() => 0);
@@ -134,20 +144,29 @@ function stuckIn({ prints }: TlcResult, count: number): Stuck {
   return { kind: 'stuck', at, most: [...most] };
 }
 
-/** `open`: none of the orders that were tried fits, but there are more. */
+/**
+ * The result of the search: a matching order (`fits`), the order that got furthest (`none`), or no
+ * conclusion because not every order was tried (`open`).
+ */
 export type FoundOrder =
   | { readonly kind: 'fits' | 'none'; readonly events: readonly PlannedEvent[] }
   | { readonly kind: 'open'; readonly why: string };
 
 /**
- * If there are many orders, those are tried first in which no event is more than this many positions
- * away from the order of the clocks.
+ * If there are many orders, the search first tries those in which no event is more than this many
+ * positions away from clock order.
  */
 const nearness = [8, 64];
-/** With fewer ways to divide the events, looking at all of them at once is quicker. */
+/**
+ * With at most this many cuts (combinations of one prefix per recording), it is faster to search
+ * all orders at once.
+ */
 const fewCuts = 20_000;
 
-/** Undefined for a single recording, whose order is known. */
+/**
+ * Splits a trace into its recordings. Returns undefined for a single recording, whose order is
+ * known.
+ */
 export function recordingsOf({ events }: PlannedTrace): Recordings | undefined {
   const numbered = events.map((planned, at) => ({ planned, at }));
   const recordings = groupLanes(numbered, ({ planned }) => planned.event);
@@ -192,8 +211,8 @@ async function searchAll(
 }
 
 /**
- * The event whose recorded values TLC cannot compare. It fails in every order, so the events after it
- * in its recording need none.
+ * Finds the event whose recorded values TLC cannot compare. That event fails in every order, so the
+ * later events of its recording need not be ordered.
  */
 async function strangeAfter(
   { plan, model, trace, limits }: OrderQuestion,
@@ -214,7 +233,10 @@ async function strangeAfter(
   return first === undefined ? undefined : next[first];
 }
 
-/** The order that came furthest, then the event to blame, then the others as their clocks have them. */
+/**
+ * Returns the order that got furthest, followed by the event to blame, and then the other events in
+ * clock order.
+ */
 async function furthest(
   o: OrderQuestion,
   recordings: Recordings,
@@ -232,7 +254,7 @@ async function furthest(
   const rest = recordings.flatMap((events, i) => events.slice(at[i]));
   const next = recordings.flatMap((events, i) => {
     const event = events[at[i]!];
-    // An event that no order passes says more than one that others pass.
+    // Prefer to blame an event that no order matches over one that some other order matches.
     return event && isReady(i) ? [{ event, passes: most[i]! > at[i]! }] : [];
   });
   next.sort((a, b) => Number(a.passes) - Number(b.passes) || a.event.at - b.event.at);
@@ -244,17 +266,20 @@ async function furthest(
 interface SettleOptions extends TlcContext {
   readonly stepsMax: number;
   readonly onProgress?: (text: string) => void;
-  /** How far a trace came in the order of its clocks; undefined where no other order is needed. */
+  /**
+   * Returns the number of events that matched in clock order, or undefined if the trace needs no
+   * other order.
+   */
   readonly rejectedAt: (trace: PlannedTrace) => number | undefined;
 }
 
 export interface SettledTrace {
   readonly trace: PlannedTrace;
-  /** Its order has changed, so it must be checked again. */
+  /** True if the events were reordered, so that the trace must be checked again. */
   readonly isMoved: boolean;
-  /** A remark about its order, for the report. */
+  /** A remark about the order, for the report. */
   readonly note?: string;
-  /** Why it has no verdict. */
+  /** Why the trace has no verdict. */
   readonly open?: string;
 }
 
@@ -270,7 +295,7 @@ export async function settleOrders(
       settled.push({ trace, isMoved: false });
       continue;
     }
-    onProgress?.(`${trace.trace.name}: other orders of its ${recordings.length} recordings`);
+    onProgress?.(`${trace.trace.name}: trying other orders of its ${recordings.length} recordings`);
     const found = await findOrder({ ...o, matched, trace }, recordings);
     settled.push(settledTrace(trace, found, matched));
   }
@@ -278,15 +303,15 @@ export async function settleOrders(
 }
 
 const notes = {
-  fits: 'its events fit in another order than that of their clocks, which no message or time forbids',
-  none: 'no order of its events fits that keeps each process’s own and that of messages and times; none goes further than this one',
+  fits: 'its events match in an order other than clock order, which is consistent with all messages and timestamps',
+  none: 'no order of its events that respects process order, messages and timestamps matches the spec; this order gets furthest',
 };
 
 function settledTrace(given: PlannedTrace, found: FoundOrder, matched: number): SettledTrace {
   const { trace, events } = given;
   if (found.kind === 'open') {
     const { file, line } = events[matched]!.event;
-    const open = `${trace.name}: in the order of its clocks ${file}:${line} is no step of the spec; another order may fit, but not all were tried: ${found.why}`;
+    const open = `${trace.name}: in clock order, ${file}:${line} is not a step of the spec; another order may match, but not all were tried: ${found.why}`;
     return { trace: given, isMoved: false, open };
   }
   const note = notes[found.kind];
@@ -300,7 +325,7 @@ const inOrder = (given: PlannedTrace, events: readonly PlannedEvent[]): PlannedT
   trace: { ...given.trace, events: events.map(({ event }) => event) },
 });
 
-/** A trace whose events are known to fit in this order. */
+/** Reorders a trace into an order that is known to match the spec. */
 export function fitting(trace: PlannedTrace, events: readonly PlannedEvent[]): SettledTrace {
   const isMoved = events.some((each, i) => each !== trace.events[i]);
   return isMoved
@@ -308,7 +333,7 @@ export function fitting(trace: PlannedTrace, events: readonly PlannedEvent[]): S
     : { trace, isMoved };
 }
 
-/** A trace whose events fit in no order; this one gets furthest. */
+/** Reorders a trace that matches in no order into the order that got furthest. */
 export const unfitting = (trace: PlannedTrace, events: readonly PlannedEvent[]): SettledTrace => ({
   ...fitting(trace, events),
   note: notes.none,

@@ -1,6 +1,9 @@
 /**
- * The files named on a command line as traces. Invariants: every file named is in a trace; what
- * is no recording is refused by its name before any JVM starts.
+ * Reads the files named on the command line as traces.
+ *
+ * Invariants:
+ * - Every named file becomes part of a trace.
+ * - A file that is not a recording is rejected by name before a JVM starts to validate the traces.
  */
 import { createHash, type Hash } from 'node:crypto';
 import { statSync } from 'node:fs';
@@ -17,7 +20,7 @@ import { UsageError } from '../sources/usageError.ts';
 
 export interface ReadTraces {
   readonly traces: readonly MergedTrace[];
-  /** Names all that was read. */
+  /** A hash of everything that was read, for use in cache keys. */
   readonly key: string;
 }
 
@@ -63,7 +66,10 @@ interface One extends Omit<ReadTracesOptions, 'map'> {
   readonly hash: Hash;
 }
 
-/** The content decides; the file name only does if the content is ambiguous. */
+/**
+ * Detects a file's format from its first characters. The file name matters only if they are
+ * ambiguous.
+ */
 export function traceFormat(
   head: string,
   path: string,

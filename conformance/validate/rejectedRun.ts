@@ -1,4 +1,5 @@
-// What the explorer needs to show a rejection: the run's constants and the steps that led to it.
+// Collects the data that the explorer needs to show a rejection: the run's constants and the steps
+// that led to it.
 
 import { ifEvaluable } from '../engine/filters.ts';
 import { parseValue, textOf } from '../engine/tlaValues.ts';
@@ -13,7 +14,7 @@ import type { Judgement } from './verdict.ts';
 import { updaterOf } from './matching.ts';
 
 export interface RejectedRun {
-  /** Those that the recording sets, as TLA+ text. */
+  /** The constants that the recording sets, as TLA+ text. */
   readonly constants: Readonly<Record<string, string>>;
   /** The last steps up to the rejection's state; empty if they are not known. */
   readonly prefix: readonly GivenStep[];
@@ -80,7 +81,7 @@ export function matchedPrefix(
   return steps.reverse().map((step, i) => (i === 0 ? { state: step.state, label } : step));
 }
 
-/** The prefix, followed by the rejected event. */
+/** Returns the matched prefix, followed by the rejected event. */
 export function rejectedSteps(rejection: Rejection, run: RejectedRun | undefined): GivenStep[] {
   const { event, state, differences } = rejection;
   if (state === undefined) return [];
@@ -98,7 +99,10 @@ export function rejectedSteps(rejection: Rejection, run: RejectedRun | undefined
   ];
 }
 
-/** An argument or a difference may describe a pattern instead. */
+/**
+ * Whether the text is a TLA+ value. The text of an argument or a difference may describe a pattern
+ * instead.
+ */
 function isValue(text: string): boolean {
   try {
     new ValueTable().parse(text);

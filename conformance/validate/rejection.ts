@@ -1,4 +1,4 @@
-// Why a trace was rejected, as data and in words. Values are TLA+ text.
+// Describes why a trace was rejected, and formats that description. Values are TLA+ text.
 
 import type { Requirement } from '../spec/requirements.ts';
 import { placeOf, spanOf } from '../spec/syntax.ts';
@@ -20,7 +20,7 @@ export interface FalseGuard extends FalseConjunct {
   readonly nearest?: VariableDiff;
 }
 
-/** How what was recorded differs from what the action does. */
+/** How the recorded value of a variable differs from the value that the action produces. */
 export interface VariableDiff {
   readonly variable: string;
   readonly recorded: string;
@@ -39,7 +39,7 @@ export interface EventPlace {
 
 /** A formula that every behaviour matching the recording violates by this event. */
 export interface ViolatedProperty {
-  /** As the cfg names it. */
+  /** The name that the cfg uses. */
   readonly name: string;
   readonly source: 'specification' | 'invariant' | 'property';
   readonly file: string;
@@ -48,24 +48,24 @@ export interface ViolatedProperty {
 }
 
 export interface Rejection {
-  /** Present where Init and Next allow the run, but this formula does not. */
+  /** Present if Init and Next allow the run, but this formula does not. */
   readonly property?: ViolatedProperty;
-  /** The event that is no step of the spec; absent where no initial state fits. */
+  /** The event that is not a step of the spec; absent if no initial state matches. */
   readonly event?: EventPlace;
-  /** The event before it; absent where it is the first. */
+  /** The previous event; absent if the first event was rejected. */
   readonly lastMatched?: EventPlace;
   /** A state of the model after the last matched event, hidden variables included. */
   readonly state?: StateText;
-  /** How many such states were looked at. */
+  /** The number of such states that were examined. */
   readonly states: number;
-  /** What the spec could do there. */
+  /** The steps that the spec allows in that state. */
   readonly enabled: readonly NamedCall[];
   readonly falseGuard?: FalseGuard;
-  /** Of the nearest of the action's results. */
+  /** The differences between the recording and the action's nearest result. */
   readonly differences: readonly VariableDiff[];
   /** The nearest other steps that would have the recorded effect. */
   readonly fits: readonly NamedCall[];
-  /** What TLC said, where it could not evaluate the step. */
+  /** TLC's error message, if it could not evaluate the step. */
   readonly tlc?: string;
   /** Why the diagnosis stopped early. The verdict does not depend on it. */
   readonly incomplete?: string;
@@ -76,7 +76,9 @@ function eventPlace({ event }: ResolvedEvent): EventPlace {
   return { file, line, actions, args: argumentTexts(event) };
 }
 
-/** Where a trace stopped, without a reason. */
+/**
+ * Creates a rejection that gives only the position at which the trace stopped, without a diagnosis.
+ */
 export const bareRejection = (event?: ResolvedEvent, lastMatched?: ResolvedEvent): Rejection => ({
   states: 0,
   enabled: [],
@@ -110,7 +112,7 @@ function eventText({ actions, args }: EventPlace): string {
 
 const at = ({ file, line }: EventPlace): string => `${file}:${line}`;
 
-/** One line: the place and what is wrong there. */
+/** Summarizes a rejection in one line: its location and its cause. */
 export function rejectionLine({
   event,
   falseGuard,
@@ -125,15 +127,15 @@ export function rejectionLine({
   }
   if (event === undefined) {
     const names = differences.map(({ variable }) => variable).join(', ');
-    const other = names === '' ? '' : `: ${names} should be otherwise`;
-    return `no initial state of the spec is where this recording starts${other}`;
+    const other = names === '' ? '' : `: the spec expects a different value of ${names}`;
+    return `no initial state of the spec matches the start of this recording${other}`;
   }
-  const what = `${at(event)}: ${eventText(event)} is no step of the spec`;
+  const what = `${at(event)}: ${eventText(event)} is not a step of the spec`;
   if (falseGuard !== undefined) return `${what}: ${falseGuard.text} is false`;
   if (differences.length > 0) {
-    return `${what}: ${differences.map(({ variable }) => variable).join(', ')} should be otherwise`;
+    return `${what}: the spec expects a different value of ${differences.map(({ variable }) => variable).join(', ')}`;
   }
-  return tlc === undefined ? `${what} there` : `${what}: TLC cannot compare what it recorded`;
+  return tlc === undefined ? `${what} there` : `${what}: TLC cannot compare the recorded values`;
 }
 
 export const falseGuardLine = ({ text, file, line }: Conjunct): string =>
@@ -141,7 +143,7 @@ export const falseGuardLine = ({ text, file, line }: Conjunct): string =>
 
 function callLines(title: string, calls: readonly NamedCall[]): string[] {
   if (calls.length === 0) return [];
-  // Each action appears once before any appears twice.
+  // When the list is truncated, every action appears once before any action appears twice.
   const rank = (call: NamedCall): number =>
     calls.filter(({ action }) => action === call.action).indexOf(call);
   const kept = new Set(calls.toSorted((a, b) => rank(a) - rank(b)).slice(0, callsMax));
@@ -230,7 +232,10 @@ export function rejectionLines(rejection: Rejection): string[] {
   ];
 }
 
-/** A trace in one line, and what is to be said of it below. */
+/**
+ * Formats a trace's result as a summary line, followed by its notes and the reason for any
+ * rejection.
+ */
 export function traceLines(trace: ValidatedTrace): string[] {
   const { name, verdict, events, matched, notes, rejection } = trace;
   const all = events === 1 ? '1 event' : `${events} events`;

@@ -67,7 +67,8 @@ export function recordedStarts(
   };
   const snapshot = knownIn(starts.filter(({ isSnapshot }) => isSnapshot));
   const known = knownIn(starts.filter(({ isSnapshot }) => !isSnapshot));
-  // Init may have no value if a recorded one has the wrong type. It is enumerated then.
+  // Evaluating Init may fail if a recorded value has the wrong type. In that case, all initial
+  // states are enumerated.
   const states = snapshot.includes(undefined)
     ? (valueIfAny(() => system.initial(known)) ?? system.initial())
     : [snapshot as State];
@@ -119,7 +120,7 @@ export class RunModel {
     };
   }
 
-  /** Throws `UnsupportedError` for what the engine does not support. */
+  /** Throws `UnsupportedError` if the spec uses a construct that the engine does not support. */
   static async load(plan: TracePlan, constants: Values, o: TlcLimits & Limits): Promise<RunModel> {
     const { cfg, actions, required: requirements } = plan.model;
     const table = new ValueTable();

@@ -6,7 +6,7 @@ import { formatString } from '../value/format.ts';
 import { canonicalText } from '../value/table.ts';
 import { identifier, isModelValue, type TlaValue } from '../value/value.ts';
 
-/** Words that SANY does not take for the name of a field. */
+/** Reserved words, which SANY does not accept as field names. */
 const reserved = new Set(
   (
     'ACTION ASSUME ASSUMPTION AXIOM BY CASE CHOOSE CONSTANT CONSTANTS COROLLARY DEF DEFINE DEFS ' +
@@ -19,19 +19,27 @@ const reserved = new Set(
 const isFieldName = (name: string): boolean =>
   identifier.test(name) && !reserved.has(name) && !/^(WF_|SF_)/.test(name);
 
-/** How a generated module names strings and model values, where that differs from the spec's way. */
+/**
+ * How a generated module writes strings and model values, where that differs from the spec's
+ * notation.
+ */
 export interface Spelling {
-  /** True: TLC must not see this string before it has evaluated the constants of the spec. */
+  /**
+   * Returns true if TLC must not intern this string before it has evaluated the spec's constants.
+   */
   isDeferred(text: string): boolean;
   modelValue(name: string): string;
 }
 
 const plain: Spelling = { isDeferred: () => false, modelValue: (name) => name };
 
-/** A constant for a model value. Its own name may mean something else in the spec. */
+/**
+ * The name of the constant that stands for a model value, whose own name may mean something else in
+ * the spec.
+ */
 export const modelValueName = (name: string): string => `BisimValue_${name}`;
 
-/** Needs the operators of `BisimTools`. */
+/** Formats a value as a TLA+ expression, which may use the operators of `BisimTools`. */
 export function tlaText(value: TlaValue, spelling: Spelling = plain): string {
   switch (typeof value) {
     case 'boolean':
@@ -74,13 +82,14 @@ function functionText(
   return `BisimFunction(<<${listText(keys, spelling)}>>, <<${listText(values, spelling)}>>)`;
 }
 
-/** Characters that SANY takes in a string, as they are or escaped. */
+/** Matches text that SANY accepts in a string literal, either verbatim or escaped. */
 const taken = /^[\x20-\x7e\x80-\xff\n\t\f\r]*$/;
 const escapedMark = '@bisim:';
 
 /**
- * SANY refuses most of Unicode (measured), so no string of a spec holds it: such a string is written
- * in another way, the same for equal strings and different for different ones.
+ * Formats a string literal. In tests, SANY rejects most Unicode characters, so no string in a spec
+ * contains them. Strings that do are written in an escaped form, which keeps equal strings equal
+ * and different strings different.
  */
 function stringText(text: string): string {
   if (taken.test(text) && !text.startsWith(escapedMark)) return formatString(text);
@@ -90,7 +99,7 @@ function stringText(text: string): string {
   return formatString(`${escapedMark}${escaped}`);
 }
 
-/** What TLC printed of such strings, with the strings themselves. */
+/** Restores the original strings in TLC's output, by undoing the escaping of `stringText`. */
 export function plainStrings(printed: string): string {
   if (!printed.includes(`"${escapedMark}`)) return printed;
   return printed.replace(/"@bisim:((?:[^"\\]|\\.)*)"/g, (_, escaped: string) =>
@@ -104,7 +113,7 @@ export function plainStrings(printed: string): string {
   );
 }
 
-/** For reports. */
+/** Formats a pattern for reports. */
 export function patternText(pattern: Pattern): string {
   switch (pattern.kind) {
     case 'is':
@@ -129,7 +138,7 @@ function valueText(value: TlaValue): string {
   return /bisim/i.test(text) ? canonicalText(value) : text;
 }
 
-/** The first operand of `BisimIs`; undefined matches any value. */
+/** Encodes a pattern as the first operand of `BisimIs`. An undefined pattern matches any value. */
 export function encodedPattern(pattern: Pattern | undefined, spelling: Spelling): string {
   if (pattern === undefined) return '<<>>';
   const encoded = (each: Pattern): string => encodedPattern(each, spelling);
@@ -168,14 +177,20 @@ export class RecordedStrings implements Spelling {
     return true;
   }
 
-  /** The strings whose order is fixed before anything is evaluated, in a run with these constants. */
+  /**
+   * Returns the strings whose order is fixed before TLC evaluates anything, in a run with these
+   * constants.
+   */
   orderWith(constants: ReadonlyMap<string, TlaValue>): readonly string[] {
     const own = new RecordedStrings([]);
     for (const value of constants.values()) tlaText(value, own);
     return [...new Set([...this.#ofModel, ...[...own.#deferred].sort()])];
   }
 
-  /** Must precede every recorded value: TLC evaluates constant definitions in the order of the text. */
+  /**
+   * Returns the definition that interns the deferred strings. It must precede every recorded value,
+   * because TLC evaluates constant definitions in source order.
+   */
   definition(): string {
     return `BisimStrings == ${tlaText([...this.#deferred].sort(), this)}`;
   }

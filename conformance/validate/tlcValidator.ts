@@ -18,7 +18,10 @@ import { propertyOf, type ViolatedProperty } from './rejection.ts';
 import type { PlannedTrace } from './tracePlan.ts';
 import { specErrorText, type Judgement } from './verdict.ts';
 
-/** A batch is one JVM: traces of one set of constants, not many more events than this. */
+/**
+ * The approximate maximum number of events in a batch. A batch runs in one JVM, and its traces have
+ * the same constants.
+ */
 const batchEventsMax = 60_000;
 
 const eventCount = (batch: readonly PlannedTrace[]): number =>
@@ -46,6 +49,7 @@ export interface Place {
   readonly failedAt: Failure['inSpec'];
   readonly isAssertion: boolean;
   readonly violated: Violated | undefined;
+  /** Set if a limit or a signal stopped TLC before it finished. */
   readonly cut: Reached['cut'];
 }
 
@@ -66,7 +70,10 @@ function placeOf(runs: readonly BatchRun[], trace: PlannedTrace): Place | undefi
   return undefined;
 }
 
-/** A corrupted copy was rejected if it went no further than its last whole event. */
+/**
+ * Counts the negative controls. A corrupted copy counts as rejected if TLC did not match its last,
+ * corrupted event.
+ */
 export function knownBadOf(runs: readonly BatchRun[]): { rejected: number; total: number } {
   let rejected = 0;
   let total = 0;
@@ -81,6 +88,7 @@ export function knownBadOf(runs: readonly BatchRun[]): { rejected: number; total
 
 interface TlcValidatorOptions extends TlcContext {
   readonly stepsMax: number;
+  /** The number of corrupted copies that the engine has already checked. */
   readonly corruptedBefore: number;
   /** Why the engine left each trace undecided. */
   readonly errors: ReadonlyMap<PlannedTrace, Error>;
@@ -88,9 +96,9 @@ interface TlcValidatorOptions extends TlcContext {
   readonly onProgress?: (text: string) => void;
 }
 
-/** Each diagnosis starts a JVM. */
+/** The maximum number of rejections to diagnose, because each diagnosis starts a JVM. */
 const diagnosedMax = 5;
-/** Enough to start a JVM and check a short trace. */
+/** The minimum time share of a trace, which is enough to start a JVM and check a short trace. */
 const shareMsMin = 10_000;
 
 export class TlcValidator {
@@ -99,7 +107,7 @@ export class TlcValidator {
 
   constructor(private readonly o: TlcValidatorOptions) {}
 
-  /** One judgement per trace, in the same order. */
+  /** Returns one result per trace, in the same order. */
   async judge(given: readonly PlannedTrace[]): Promise<Judgement[]> {
     const { errors, plan } = this.o;
     const { variables } = plan.spec.declarations;
@@ -141,7 +149,8 @@ export class TlcValidator {
       if (limits.signal?.aborted) return;
       this.o.onProgress?.(`${batch.length} traces, ${eventCount(batch)} events`);
       const run = await runBatch(batch, { ...this.o, limits });
-      // One hard trace must not cost the others of its batch their verdicts.
+      // Rerun the traces separately, so that one slow trace does not prevent verdicts on the
+      // others.
       if (run.reached.cut !== undefined && batch.length > 1) await this.#runSeparately(batch);
       else this.runs.push(run);
     }
@@ -205,7 +214,10 @@ async function passesWithoutProperties(
   return reached.matched[0]! >= count;
 }
 
-/** Whether a trace stopped because of an invariant or property, rather than at an event that is no step. */
+/**
+ * Determines whether a trace stopped because of an invariant or property, rather than at an event
+ * that is not a step of the spec.
+ */
 async function violatedProperty(
   trace: PlannedTrace,
   { matched, violated, failure }: Place,

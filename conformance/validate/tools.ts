@@ -1,11 +1,11 @@
 /**
- * The module of operators that every generated module extends. It takes the standard modules as
- * LOCAL instances, so that none of their names can clash with one of the spec's.
+ * The TLA+ module of helper operators that every generated module extends. It imports the standard
+ * modules as LOCAL instances, so that their names cannot clash with the spec's.
  */
 import type { GeneratedModule } from '../tlc/stage.ts';
 
 export const toolsName = 'BisimTools';
-/** A model value that equals nothing a spec can make. */
+/** A model value that differs from every value that a spec can produce. */
 export const noneName = 'BisimNone';
 
 const text = `---- MODULE ${toolsName} ----

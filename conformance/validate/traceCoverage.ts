@@ -1,13 +1,17 @@
-// How much of a spec the matched events constrained. An accepted trace is only as strong as this.
+// Measures how much of a spec the matched events constrained. An accepted trace is evidence only
+// for the parts that it covers.
 
 import { patternOf, type Pattern } from '../recording/pattern.ts';
 import type { ResolvedEvent, TracePlan } from './tracePlan.ts';
 
-/** What the matched events of all traces recorded. */
+/** The actions, variables and arguments that the matched events of all traces recorded. */
 export interface TraceCoverage {
   /** Each action of the spec, with the number of steps that named it. */
   readonly actions: readonly { readonly action: string; readonly matched: number }[];
-  /** Each variable, with the number of events that compared all of it, and only a part of it. */
+  /**
+   * Each variable, with the number of events that compared its whole value and the number that
+   * compared only a part.
+   */
   readonly variables: readonly {
     readonly variable: string;
     readonly whole: number;

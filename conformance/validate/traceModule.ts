@@ -1,15 +1,18 @@
 /**
- * The generated module whose behaviours are those of the spec that the recordings allow: nobody
- * writes a trace spec by hand. Invariants: a trace is reached to its end exactly if the spec has
- * a behaviour with these actions, these arguments and these changes, in this order.
+ * Generates a TLA+ module whose behaviours are the behaviours of the spec that match the
+ * recordings. It replaces a hand-written trace spec, which can run to hundreds of lines and be
+ * wrong itself.
  *
- * Events are rows of numbers and values in operators of bounded size; constant operators are
- * evaluated once by TLC, so the time stays linear. The action comes first and its result is
- * compared, never the other way round: a wrong recorded value cannot derail the spec's own operators.
+ * Invariant: TLC reaches the end of a trace if and only if the spec has a behaviour with the
+ * recorded actions, arguments and changes, in the recorded order.
  *
- * Hand-written trace specs run to hundreds of lines and can be wrong themselves. Traces share a
- * JVM, and rejected ones are rerun for diagnosis. Unrecorded values are existentially quantified,
- * so sparse traces prove less.
+ * Events are rows of numbers and values, split over operators of bounded size. TLC evaluates
+ * constant operators only once, so the time stays linear. The action is evaluated first and its
+ * result is then compared with the recording, so a wrong recorded value cannot break the spec's own
+ * operators.
+ *
+ * Traces share a JVM, and rejected ones are rerun for diagnosis. Unrecorded values are
+ * existentially quantified, so sparse traces prove less.
  */
 
 import { called, definitionsOf, type Disjunct } from '../spec/actions.ts';
@@ -32,8 +35,9 @@ import {
   type PlannedTrace,
 } from './tracePlan.ts';
 
-// A recordable action as TLA+ text for the generated module. Each operator on a route becomes a
-// definition of its own, because TLA+ does not allow the shadowing that inlining could cause.
+// Renders a recordable action as TLA+ text for the generated module. A route is the path from Next
+// to the action. Each operator on it becomes a definition of its own, because TLA+ does not allow
+// the shadowing that inlining could cause.
 
 class RouteText {
   readonly definitions: string[] = [];
@@ -43,7 +47,10 @@ class RouteText {
     private readonly prefix: string,
   ) {}
 
-  /** With `formula` in place of the action's body, and without the effects beside it. */
+  /**
+   * Renders the route with `formula` in place of the action's body, and without the conjuncts that
+   * follow the action.
+   */
   guard({ path, expression }: Route, name: string, formula: string): string {
     const entered = path.findIndex(
       (each) => each.kind === 'call' && shortName(each.operator) === name,
@@ -79,7 +86,8 @@ class RouteText {
       case 'condition':
         return `IF ${layer.holds ? '' : '~'}${quoted(layer.expression)} THEN ${body} ELSE FALSE`;
       case 'argument': {
-        // After the action, whose guards may be what gives the operand a value.
+        // The argument is compared after the action, because the operand may be defined only if the
+        // action's guards hold.
         const value = layer.operand ? quoted(layer.operand) : layer.bound!.name;
         return `${body} /\\ BisimIs(bisimG[${layer.index + 1}], ${value})`;
       }
@@ -122,7 +130,10 @@ class RouteText {
   }
 }
 
-/** Defines `BisimAct<number>(given)`, or else an operator that evaluates a guard of the action. */
+/**
+ * Defines `BisimAct<number>(given)` or, if `guard` is set, an operator that evaluates that guard of
+ * the action.
+ */
 export function routeLines(
   model: LoadedModel,
   action: RecordableAction,
@@ -137,22 +148,29 @@ export function routeLines(
 }
 
 /**
- * The steps of the generated module. Invariants: an event is one step, or the steps it is
- * composed of with no other event between them; silent steps stand between events alone.
+ * The definitions below generate the module's next-state relation.
  *
- * Of one order, `bisimAt` counts the events that were taken. Where every order of several recordings
- * is tried, it counts those of each, and the next event is that of any recording whose causes were
- * taken; `bisimTrace` then is the recording that a composed event was begun of, else 1.
+ * Invariants:
+ * - An event is one step, or a sequence of steps that no other event interrupts.
+ * - Silent steps occur only between events.
+ *
+ * With a fixed order, `bisimAt` is the number of matched events. When all interleavings of several
+ * recordings are searched, `bisimAt` holds one count per recording, and the next event may come
+ * from any recording whose causal dependencies are met. `bisimTrace` is then the recording whose
+ * composed event is in progress, or 1 if there is none.
  */
 
-/** False once every event of every recording was taken: the order of them is TLC's counterexample. */
+/**
+ * An invariant that becomes false once all events of all recordings are matched, so that TLC's
+ * counterexample is a valid order.
+ */
 export const openName = 'BisimOpen';
-/** The state constraint: checks the invariants, then reports how far the trace has come. */
+/** The state constraint, which checks the invariants and then prints the trace's progress. */
 const reachedName = 'BisimReached';
-/** What a counterexample shows in place of the variables. */
+/** The ALIAS that a counterexample shows in place of the variables. */
 const shownName = 'BisimShown';
 
-/** Registers of TLC, far from those of the traces. */
+/** TLC registers (TLCGet, TLCSet). Their numbers are far above those of the traces' registers. */
 const stepsRegister = 1_000_005;
 const furthestRegister = 1_000_006;
 
@@ -164,12 +182,17 @@ function ownVariables(plan: TracePlan): string[] {
   return ['bisimTrace', 'bisimAt', ...composed, ...silent];
 }
 
-/** How the next event is found, and what taking it changes. */
+/**
+ * The fragments of TLA+ that differ between following a fixed order and searching all orders: how
+ * the next event is chosen, and what matching it changes.
+ */
 interface Course {
   readonly head: readonly string[];
+  /** The conjuncts that advance past a matched event. */
   readonly moved: readonly string[];
+  /** The conjuncts that print how far the trace has got. */
   readonly progress: readonly string[];
-  /** What `bisimTrace` is while an event is taken in part. */
+  /** The value of `bisimTrace` while a composed event is in progress. */
   readonly begun: string;
   readonly step: readonly string[];
 }
@@ -189,7 +212,7 @@ const anyOrder = ({ composes }: TracePlan, stepsMax: number): Course => ({
   head: [
     `ASSUME BisimClear({${stepsRegister}, ${furthestRegister}})`,
     'BisimMore == bisimAt # BisimLengths',
-    // TLC checks invariants on states that the constraint drops, too.
+    // TLC also checks invariants on states that the constraint drops.
     `${openName} == BisimMore \\/ ~BisimStateOk`,
     `${shownName} == [bisimAt |-> bisimAt]`,
     'BisimNextOf(bisimS) == BisimTraces[bisimS][BisimPlus(bisimAt[bisimS], 1)]',
@@ -212,7 +235,10 @@ const anyOrder = ({ composes }: TracePlan, stepsMax: number): Course => ({
   ],
 });
 
-/** Of one order; with `stepsMax` of any, of which no more steps than that are looked at. */
+/**
+ * Generates the next-state relation for a fixed order or, if `stepsMax` is set, for a search of all
+ * orders that explores at most that many steps.
+ */
 function stepLines(plan: TracePlan, stepsMax?: number): string[] {
   const course = stepsMax === undefined ? oneOrder : anyOrder(plan, stepsMax);
   const part = plan.composes ? 'BisimPlus(bisimPart, 1)' : '1';
@@ -239,7 +265,10 @@ function stepLines(plan: TracePlan, stepsMax?: number): string[] {
   ];
 }
 
-/** The steps of a composed event before its last: nothing is compared after them. */
+/**
+ * Generates the steps of a composed event before its last one. Their results are not compared with
+ * the recording.
+ */
 function earlierParts({ spec, rules }: TracePlan, { begun }: Course): string[] {
   const variables = `<<${spec.declarations.variables.join(', ')}>>`;
   return [
@@ -277,11 +306,11 @@ function silentLines(plan: TracePlan): string[] {
 const moduleName = 'BisimValidate';
 const chunkEvents = 250;
 
-/** One trace of a run: planned events, those of a corrupted copy among them. */
+/** One trace in the generated module, which may be a corrupted copy. */
 export interface ModuleTrace {
   readonly start: readonly string[];
   readonly events: readonly PlannedEvent[];
-  /** Where recordings are put in order: by event, what must stand before it, as TLA+ text. */
+  /** When searching for an order: each event's preconditions, as TLA+ text. */
   readonly needs?: readonly string[];
 }
 
@@ -290,7 +319,7 @@ interface TraceModule {
   readonly cfg: string;
 }
 
-/** Further definitions and disjuncts of Next: the diagnosis of a rejected trace. */
+/** Extra definitions and disjuncts of Next, which are used to diagnose a rejected trace. */
 export interface Addition {
   readonly definitions: readonly string[];
   readonly disjuncts: readonly string[];
@@ -304,9 +333,10 @@ interface ModuleOptions {
   readonly run: PlannedTrace;
   readonly addition?: Addition;
   /**
-   * The traces are recordings of one run, and every order of their events is tried that keeps each
-   * one's own and what `needs` says; one that ends all of them violates the invariant of `openName`.
-   * With `alias`, which TLC 1.7 lacks, its counterexample shows how far each recording was alone.
+   * If set, the traces are recordings of one run, and TLC tries every interleaving that respects
+   * the order within each recording and the events' preconditions. An order that matches all events
+   * violates the invariant `openName`. With `alias`, which TLC 1.7 does not support, the
+   * counterexample shows only the position in each recording.
    */
   readonly anyOrder?: { readonly alias: boolean; readonly stepsMax: number };
 }
@@ -361,10 +391,13 @@ function assertNames({ spec: { declarations: d } }: TracePlan): void {
   const taken = [...d.operators.map(({ name }) => name), ...d.constants, ...d.variables];
   const clash = taken.find((name) => ownNames.includes(name) || /^Bisim[A-Z]/.test(name));
   if (clash === undefined) return;
-  throw new SpecError('name-clash', `the spec has the name ${clash}`, 'Rename it: bisim needs it.');
+  throw new SpecError('name-clash', `the spec uses the name ${clash}`, 'Rename it: bisim reserves it.');
 }
 
-/** A state or step that violates a requirement is reported and dropped: another may explain the event. */
+/**
+ * A state or step that violates a requirement is reported and dropped, because a different one may
+ * still match the event.
+ */
 function requirementLines(required: readonly CheckedFormula[], isAnyOrder: boolean): string[] {
   const conjunction = (kind: CheckedFormula['kind'], at: string): string => {
     const checks = required.flatMap((each, i) => {
@@ -434,7 +467,7 @@ function callLines({ calls }: TracePlan): string[] {
   return ['BisimCalls == <<', rows.join(',\n'), '>>'];
 }
 
-/** `BisimAct3(g)`: the third action, where g holds the arguments that are known. */
+/** Defines `BisimAct<n>(bisimG)`: action number n, where `bisimG` holds the recorded arguments. */
 function definitionOf({ spec, model, calls }: TracePlan, action: RecordableAction): string[] {
   const { name, number, routes } = action;
   const disjuncts = spec.disjuncts.filter((each) => each.action === name);
@@ -464,7 +497,10 @@ function actionLines(plan: TracePlan): string[] {
   return [...lines, 'BisimTake(bisimC) ==', ...cases, none, any];
 }
 
-/** The disjunct as Next has it, each quantifier over what the recording leaves open. */
+/**
+ * Renders a disjunct of Next, with each quantifier narrowed to the values that match the recorded
+ * arguments.
+ */
 function boundCall(disjunct: Disjunct): string {
   const { binders, args } = disjunct;
   const picked = new Map<string, number>();
@@ -492,7 +528,10 @@ function boundCall(disjunct: Disjunct): string {
   return `${quantifiers.join('')} ${checks.join('')}${called(disjunct, args)}`;
 }
 
-/** `BisimFits(e)`: the step just taken changed what the event says, in the way it says. */
+/**
+ * Defines `BisimFits(e)`, which holds if the step just taken changed the variables as event `e`
+ * recorded.
+ */
 function fitLines(plan: TracePlan): string[] {
   const { variables } = plan.spec.declarations;
   const old = (name: string, i: number): string =>

@@ -1,7 +1,10 @@
 /**
- * Recordings as what the trace module is written from: calls, and shapes of change, by number. What
- * must hold: every name in a recording is one of the spec's before it stands in a module; a trace of
- * another spec is refused at its first strange line.
+ * Resolves recordings against a spec. It turns events into the numbered calls and change shapes
+ * from which the trace module is generated.
+ *
+ * Invariants:
+ * - Every name in a recording is checked against the spec before it is written into a module.
+ * - A trace of a different spec is rejected, with the first line that uses each unknown name.
  */
 import type { MergedTrace } from '../recording/mergeRecordings.ts';
 import { entriesPattern, hasPattern, patternOf, type Pattern } from '../recording/pattern.ts';
@@ -20,7 +23,7 @@ import type { LoadedModel } from './loadModel.ts';
 import { RecordedStrings, encodedPattern, patternText, tlaText } from './tlaText.ts';
 import { noneName } from './tools.ts';
 
-/** What of a binding decides how recordings are read. */
+/** The settings of a binding that determine how recordings are interpreted. */
 export interface TraceRules {
   readonly hidden: readonly string[];
   readonly silent: readonly string[];
@@ -29,14 +32,14 @@ export interface TraceRules {
   readonly optional: readonly string[];
 }
 
-/** The numbers of steps that are not a `RecordableAction`. */
+/** Reserved action numbers, for steps that are not a `RecordableAction`. */
 export const anyAction = 0;
 export const stutter = 1_000_001;
 const noAction = 1_000_002;
 
 export interface ResolvedCall {
   readonly action: number;
-  /** By parameter; undefined where it was not recorded. */
+  /** One entry per parameter; undefined if the argument was not recorded. */
   readonly args: readonly (Pattern | undefined)[];
 }
 
@@ -48,17 +51,20 @@ export interface PlannedCall extends ResolvedCall {
 /** How an event constrains a variable: by a value, a pattern, partial updates, as unchanged, or not at all. */
 type ColumnShape = 'is' | 'like' | 'parts' | 'same' | 'free';
 
-/** An event in the terms of the spec. */
+/** An event whose actions and variables have been resolved against the spec. */
 export interface ResolvedEvent {
   readonly event: RecordedEvent;
   readonly steps: readonly ResolvedCall[];
   /** One entry for each variable. */
   readonly columns: readonly ColumnShape[];
-  /** Its column 'is' has a value that equals nothing. */
+  /** Marks a negative control, whose 'is' column holds a value that matches nothing. */
   readonly isCorrupted?: true;
 }
 
-/** The same with its row in the module generated for TLC. */
+/**
+ * A resolved event with its row in the module generated for TLC. `calls` and `shape` are 1-based
+ * indexes into the plan's `calls` and `shapes`.
+ */
 export interface PlannedEvent extends ResolvedEvent {
   readonly calls: number;
   readonly shape: number;
@@ -66,7 +72,7 @@ export interface PlannedEvent extends ResolvedEvent {
   readonly values: readonly string[];
 }
 
-/** Recorded arguments as text, by parameter. */
+/** Returns the recorded arguments as text, keyed by parameter name. */
 export const argumentTexts = ({ args }: RecordedEvent): Record<string, string> =>
   Object.fromEntries(
     args.flatMap((each) => [...each].map(([name, value]) => [name, patternText(patternOf(value))])),
@@ -75,11 +81,11 @@ export const argumentTexts = ({ args }: RecordedEvent): Record<string, string> =
 export interface PlannedTrace {
   readonly trace: MergedTrace;
   readonly events: readonly PlannedEvent[];
-  /** `variable = value` of the start, as TLA+ text. */
+  /** The conjuncts `variable = value` that constrain the initial state, as TLA+ text. */
   readonly start: readonly string[];
-  /** The same for the variables of a snapshot, each once. */
+  /** The same conjuncts for the variables of a snapshot, with one per variable. */
   readonly snapshot?: readonly string[] | undefined;
-  /** The constants of its run as TLA+ text, by name; the cfg has the rest. */
+  /** The constants that the run sets, as TLA+ text keyed by name. The others come from the cfg. */
   readonly constants: Readonly<Record<string, string>>;
 }
 
@@ -96,14 +102,17 @@ interface Stranger {
   count: number;
 }
 
-/** So many strange names are told at once. */
+/** The maximum number of unknown names listed in one error. */
 const strangersMax = 8;
 
 class Numbered<T> {
   readonly all: T[] = [];
   readonly #numbers = new Map<string, number>();
 
-  /** From 1, as TLA+ counts. */
+  /**
+   * Returns the value's number, adding the value if its key is new. Numbers start at 1, like TLA+
+   * indexes.
+   */
   number(key: string, value: T): number {
     let number = this.#numbers.get(key);
     if (number === undefined) {
@@ -124,7 +133,10 @@ export class TracePlan {
   readonly #calls = new Numbered<readonly PlannedCall[]>();
   readonly #shapes = new Numbered<readonly ColumnShape[]>();
   readonly #variables: readonly string[];
-  /** By what is strange: where it stands first, how often, and what the spec has instead. */
+  /**
+   * The names that the spec lacks, keyed by error message. Each entry has the first location, the
+   * number of occurrences, and the names that the spec does have.
+   */
   readonly #strangers = new Map<string, Stranger>();
 
   constructor(
@@ -159,7 +171,7 @@ export class TracePlan {
       .map((name) => this.#variables.indexOf(name));
   }
 
-  /** The spec's actions, at the level of detail that the recordings use. */
+  /** Lists the spec's actions, at the level of detail that the recordings use. */
   listed(): RecordableAction[] {
     return this.model.actions.listed(new Set([...this.used].map(({ name }) => name)));
   }
@@ -172,31 +184,33 @@ export class TracePlan {
     return this.#calls.all;
   }
 
-  /** By shape, one entry for each variable of the spec. */
+  /** The distinct shapes of events. Each has one entry per variable of the spec. */
   get shapes(): readonly (readonly ColumnShape[])[] {
     return this.#shapes.all;
   }
 
-  /** Does any event take more than one step of the spec? */
+  /** Whether any event takes more than one step of the spec. */
   get composes(): boolean {
     return this.calls.some(({ length }) => length > 1);
   }
 
-  /** All at once: whoever names things otherwise than the spec does is told of every name. */
+  /**
+   * Plans all traces together, so that a single error can report the unknown names of all of them.
+   */
   plan(traces: readonly MergedTrace[]): PlannedTrace[] {
     const planned = traces.map((trace) => this.#trace(trace));
     if (this.#strangers.size > 0) this.#refuseStrangers();
     return planned;
   }
 
-  /** One event for the engine alone. The plan retains nothing of it. */
+  /** Resolves one event for the engine only. The plan does not retain the event. */
   resolve(event: RecordedEvent): ResolvedEvent {
     const resolved = this.#resolved(event);
     if (this.#strangers.size > 0) this.#refuseStrangers();
     return resolved;
   }
 
-  /** Pairs of a variable and the conjunct that constrains it. */
+  /** Returns pairs of a variable and the conjunct that constrains its initial value. */
   #start(start: RecordedStart): (readonly [string, string])[] {
     return [...start.values].map(([name, value]) => {
       this.#assertVariable(name, start);
@@ -224,7 +238,10 @@ export class TracePlan {
     return { trace: { ...trace, notes }, start, snapshot, constants, events };
   }
 
-  /** A pick that the action does not take may be one of its parameters under another name. */
+  /**
+   * Collects the picks (Quint's nondeterministic choices) that the action does not take as
+   * arguments. Such a pick may be a parameter under another name.
+   */
   #unreadPicks(events: readonly ResolvedEvent[]): UnreadFields {
     const unread = new UnreadFields();
     for (const { event, steps } of events.filter((each) => each.event.hasSpareArgs)) {
@@ -235,7 +252,10 @@ export class TracePlan {
     return unread;
   }
 
-  /** A copy that no step matches: its first observed variable gets a value that equals nothing. */
+  /**
+   * Returns a copy of the event that no step matches, because its first observed variable has an
+   * impossible value.
+   */
   corrupt({ steps, event }: ResolvedEvent): PlannedEvent {
     const first = this.#variables.find((name) => !this.#hidden.has(name));
     const columns = this.#variables.map((name): ColumnShape => (name === first ? 'is' : 'free'));
@@ -296,14 +316,17 @@ export class TracePlan {
     if (named.length === 0) return [{ action: anyAction, args: [] }];
     const unknown = named.filter(({ name, action }) => action === undefined && name !== 'stutter');
     for (const { name } of unknown)
-      this.#strange(event, `${name} is no action of the spec`, () => this.#actionNames());
+      this.#strange(event, `${name} is not an action of the spec`, () => this.#actionNames());
     if (unknown.length > 0) return [{ action: noAction, args: [] }];
     return this.#takingAllArguments(event, named).map(({ action, args }) =>
       action === undefined ? { action: stutter, args: [] } : this.#call(action, args),
     );
   }
 
-  /** An argument that is not a parameter may be a name that the action binds itself. */
+  /**
+   * Widens the steps to take all recorded arguments. An argument that is not a parameter may be a
+   * name that the action binds itself.
+   */
   #takingAllArguments(event: RecordedEvent, named: readonly NamedStep[]): readonly NamedStep[] {
     if (named.every(({ args }) => spareIn(args, named).length === 0)) return named;
     const steps = named.map((step) => {
@@ -327,7 +350,7 @@ export class TracePlan {
     const args = action.params.map((param) => {
       const value = values.get(param);
       if (value === undefined) return undefined;
-      // Logs seldom hold whole messages.
+      // Logs seldom contain whole messages, so only the recorded fields must match.
       return action.picked.has(param) && isPlainRecord(value)
         ? entriesPattern(value, false)
         : patternOf(value);
@@ -337,13 +360,13 @@ export class TracePlan {
 
   #assertVariable(name: string, at: { readonly file: string; readonly line: number }): void {
     if (this.#variables.includes(name)) return;
-    this.#strange(at, `${name} is no variable of the spec`, () => this.#variables);
+    this.#strange(at, `${name} is not a variable of the spec`, () => this.#variables);
   }
 
   #assertConstant(name: string, file: string): void {
     const { constants } = this.spec.declarations;
     if (constants.includes(name)) return;
-    this.#strange({ file, line: 1 }, `${name} is no constant of the spec`, () => constants);
+    this.#strange({ file, line: 1 }, `${name} is not a constant of the spec`, () => constants);
   }
 
   #strange(
@@ -370,12 +393,15 @@ export class TracePlan {
     throw new UsageError(
       'other-spec',
       [...lines, ...more].join('\n'),
-      `Name things as the spec does: ${this.spec.declarations.module} has ${[...known].join('; ')}.`,
+      `Use the names of the spec: ${this.spec.declarations.module} has ${[...known].join('; ')}.`,
     );
   }
 }
 
-/** The actions of an event, with composed ones expanded. An action of the spec takes precedence. */
+/**
+ * Lists the actions of an event, with composed actions expanded. If a name is both, the spec's
+ * action takes precedence.
+ */
 export function namedSteps(
   { actions, args }: RecordedEvent,
   { composed }: TraceRules,
@@ -389,7 +415,7 @@ export function namedSteps(
   });
 }
 
-/** The arguments that no step of an event takes with the same value. */
+/** Returns the names of the arguments that no step of the event takes with the same value. */
 function spareIn(args: Values, steps: readonly NamedStep[]): string[] {
   const takes = ({ action, args: own }: NamedStep, name: string): boolean =>
     action?.params.includes(name) === true &&

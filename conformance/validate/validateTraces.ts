@@ -1,7 +1,8 @@
 /**
- * Did recorded runs obey the spec? Invariants: `ok` only if at least one trace with at least one
- * event was checked, all of them were matched to their ends, and the corrupted copies that ran beside
- * them were rejected.
+ * Trace validation: checks that recorded runs are behaviours of a spec.
+ *
+ * Invariant: The verdict is `ok` only if at least one trace with at least one event was checked,
+ * every trace matched to its end, and all corrupted copies (the negative controls) were rejected.
  */
 import { resolve } from 'node:path';
 import { cacheKey, type Cache } from '../sources/cache.ts';
@@ -99,13 +100,16 @@ export interface ValidateOutcome {
   readonly tlc: string;
 }
 
-/** Changes with the meaning of what is cached. */
+/** Part of the cache key. Change it whenever the meaning of a cached outcome changes. */
 const form = 'validate-outcome-8';
 const timeoutMsDefault = 600_000;
-/** The figure the benchmark holds: 10,000 events in 1 GB, this process and TLC together. */
+/** Keeps this process and TLC together within the benchmark's budget of 1 GB for 10,000 events. */
 const memoryMbDefault = 768;
 
-/** A binding's model, or a spec alone: recordings then name things as it does. */
+/**
+ * What recordings are checked against: a binding's model, or a spec without a binding. In the
+ * latter case, recordings must use the spec's own names.
+ */
 export type ValidationTarget =
   Pick<BoundModel | BoundModel<RecordedSpec>, 'binding' | 'files'> | UnboundModel;
 
@@ -116,7 +120,10 @@ export interface UnboundModel {
   readonly silent?: readonly string[];
 }
 
-/** Of a spec alone what no recording ever names is not observed. */
+/**
+ * Returns the rules for a spec without a binding, where a variable is hidden if no recording names
+ * it.
+ */
 function unboundRules(
   { silent = [] }: UnboundModel,
   traces: readonly MergedTrace[],
@@ -205,8 +212,8 @@ export async function validateTraces(
 }
 
 /**
- * What `validate` makes of runs that another check has rejected, so that every entry point gives the
- * same diagnosis. It never changes a verdict: the result is empty if the spec cannot be evaluated.
+ * Validates runs that another check has already rejected, so that every entry point gives the same
+ * diagnosis. This never changes a verdict: the result is empty if the spec cannot be evaluated.
  */
 export async function diagnoseRuns(
   bound: ValidationTarget,
@@ -255,7 +262,7 @@ async function validated(
   const byTlc = await tlc.judge(left);
   const judgements = given.map((trace) => engine.settled.get(trace) ?? byTlc[left.indexOf(trace)]!);
   const specErrors = judgements.flatMap(({ specError }) => specError ?? []);
-  // A rejection of another trace is still reported.
+  // If another trace was rejected, report that rejection instead of throwing.
   if (specErrors.length > 0 && !judgements.some(({ rejection }) => rejection))
     throw specUsageError(specErrors);
   const doubts = judgements.map((each) => doubtsAbout(plan, each));
@@ -285,7 +292,7 @@ async function validated(
   };
 }
 
-/** Why the trace cannot be accepted even if all of its events match. */
+/** Lists the reasons why the trace cannot be accepted even if all of its events match. */
 function doubtsAbout(
   plan: TracePlan,
   { trace: { trace, events }, open, specError }: Judgement,

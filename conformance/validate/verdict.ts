@@ -1,6 +1,8 @@
 /**
- * What a validation comes to. Invariants: `ok` only if something was checked, all of it was
- * accepted, and every corrupted copy that ran beside it was rejected.
+ * Derives the overall verdict of a validation from the results of its traces.
+ *
+ * Invariant: The verdict is `ok` only if at least one event was checked, every trace was accepted,
+ * and every corrupted copy was rejected.
  */
 import type { RecordedEvent } from '../recording/recording.ts';
 import { UsageError } from '../sources/usageError.ts';
@@ -8,19 +10,19 @@ import type { Rejection } from './rejection.ts';
 import type { PlannedTrace } from './tracePlan.ts';
 import type { RejectedRun } from './rejectedRun.ts';
 
-/** What the engine or TLC found out about one trace. */
+/** The result of checking one trace with the engine or TLC. */
 export interface Judgement {
-  /** Its events are in the order that got furthest. */
+  /** The trace, with its events in the order that got furthest. */
   readonly trace: PlannedTrace;
-  /** -1 if no initial state fits. */
+  /** The number of matched events, or -1 if no initial state matches. */
   readonly matched: number;
   readonly judgedBy?: 'engine' | 'tlc';
   readonly note?: string;
   readonly rejection?: Rejection;
   readonly prefix?: RejectedRun['prefix'];
-  /** Why there is no verdict. */
+  /** Why the trace has no verdict. */
   readonly open?: string;
-  /** The same, where the spec is at fault. */
+  /** Why the trace has no verdict, if the cause is an error in the spec. */
   readonly specError?: string;
 }
 
@@ -47,8 +49,9 @@ interface VerdictFacts {
     readonly verdict: 'accepted' | 'rejected' | 'unknown';
     readonly events: number;
   }[];
+  /** The negative controls: corrupted copies of traces, which must all be rejected. */
   readonly knownBad: { readonly rejected: number; readonly total: number };
-  /** Why TLC was ended before it was done. */
+  /** Why TLC was stopped before it finished. */
   readonly cut: string | undefined;
 }
 
@@ -66,7 +69,7 @@ export function verdictOf({ traces, knownBad, cut }: VerdictFacts): Verdict {
   const nothing = traces.every(({ events }) => events === 0);
   const blind = cut === undefined && !nothing && knownBad.rejected < Math.max(1, knownBad.total);
   if (blind) {
-    problems.push('a corrupted copy of a trace was not rejected: this check is blind');
+    problems.push('a corrupted copy of a trace was not rejected, so this check cannot detect violations');
     return { verdict: 'error', problems };
   }
   const failed = traces.some(({ verdict, events }) => verdict === 'rejected' || events === 0);

@@ -1,5 +1,9 @@
-// Holds a process to its spec while it runs: now and then a step is judged, in a thread of its own. Invariants: the
-// process loses no more than the time in which a step is copied, and nothing that is wrong here is thrown at it.
+// Checks a running process against its spec, by sampling steps and evaluating them in a worker
+// thread.
+//
+// Invariants:
+// - The monitored process is delayed only by the time that it takes to copy a step.
+// - An error in the monitor is never thrown into the monitored process.
 
 import type { CodeView } from '../binding/binding.ts';
 import { WorkerPool, workerOf } from '../model/workerPool.ts';
@@ -64,7 +68,7 @@ const shareDefault = 0.05;
 const memoryMbDefault = 256;
 
 const failedMax = 10;
-/** What a step that failed is taken to have cost. */
+/** The time charged against the CPU share for a step whose check failed with an error. */
 const failedMs = 100;
 
 const encoded = (view: CodeView): JsonValue => encodeValue(view as TlaValue, 'the state');
@@ -76,7 +80,7 @@ class Watch<S> implements StepWatch<S> {
   #isBusy = false;
   #hasEnded = false;
   #dueMs = 0;
-  /** In a row. */
+  /** The number of consecutive checks that failed with an error. */
   #failed = 0;
   seen = 0;
   judged = 0;
@@ -121,7 +125,10 @@ class Watch<S> implements StepWatch<S> {
     onRefused(refused);
   }
 
-  /** Once steps were judged, what fails is this one's: a thread without memory is followed by another. */
+  /**
+   * Checks a step in the worker. Once a check has succeeded, an error is attributed to the current
+   * step, which counts as undecided. The pool replaces a worker that runs out of memory.
+   */
   async #answerTo(before: S, after: S): Promise<WatchAnswer> {
     const { view } = this.#binding;
     const begun = performance.now();
@@ -146,7 +153,7 @@ class Watch<S> implements StepWatch<S> {
     try {
       this.#o.onEnded?.(error);
     } catch {
-      // Whoever is told cannot harm the process either.
+      // An error in the callback must not harm the monitored process either.
     }
   }
 
@@ -163,6 +170,6 @@ class Watch<S> implements StepWatch<S> {
 export function watchSteps<S>(binding: Judged<S>, o: WatchOptions): StepWatch<S> {
   const { share = shareDefault } = o;
   if (!(share > 0 && share <= 1))
-    throw new UsageError('share', `share is ${share}`, 'Give a part of one core: 0.05, at most 1.');
+    throw new UsageError('share', `share is ${share}`, 'Give a fraction of one core, such as 0.05, up to 1.');
   return new Watch(binding, o);
 }

@@ -1,4 +1,4 @@
-// The thread of `watchSteps`: judges one step at a time, each within its own time.
+// The worker thread of `watchSteps`. It checks one step at a time, each with its own time limit.
 
 import { workerData } from 'node:worker_threads';
 import { isForTlc } from '../engine/refused.ts';
@@ -27,7 +27,7 @@ async function made() {
   const { cfg } = await modelFiles(binding, { from }, projectRoot(from));
   return { oracle, modelValues: modelValuesIn(parseCfg(cfgText(cfg), cfg)) };
 }
-// Told to the first step, which waits for it.
+// Avoid an unhandled rejection. The first step awaits this promise and reports the error.
 making.catch(() => undefined);
 
 export const run = answering<WatchedStep, WatchAnswer>('the steps', async (step) => {

@@ -129,7 +129,7 @@ describe('bisim explain', () => {
       ],
     });
     expect(text).toContain('last matched: a.ndjson:6 Prepare(rm = "r1")');
-    expect(text).toContain('a.ndjson:7: Commit(rm = "r1") is no step of the spec');
+    expect(text).toContain('a.ndjson:7: Commit(rm = "r1") is not a step of the spec');
     expect(text).toContain('enabled there: Abort(rm = "r2")');
     expect(text).toContain('false guard of Commit: x = 1\n  T.tla:3:5');
     expect(text).toContain('x differs\n  recorded: 1\n  the spec: 2');

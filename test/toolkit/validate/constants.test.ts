@@ -46,7 +46,7 @@ describe.skipIf(!hasJava)('validate', () => {
   it('refuses a constant that the spec does not have, and one that two processes tell apart', async () => {
     const model = await votingModel();
     const strange = run('strange', { Voters: 3 });
-    await expect(validateTraces(model, [strange])).rejects.toThrow('Voters is no constant');
+    await expect(validateTraces(model, [strange])).rejects.toThrow('Voters is not a constant');
     const files = [1, 2].map((ballot) => {
       const file = recordings.path(`ballot${ballot}`);
       const constants = { Ballots: new Set([ballot]) };

@@ -106,7 +106,7 @@ describe.skipIf(!hasJava)('recordings of processes that exchanged no message', (
     ];
     const { equal, skewed } = await validated(files);
     expect(equal).toMatchObject({ verdict: 'accepted', matched: 9 });
-    expect(equal!.notes.join()).toContain('another order than that of their clocks');
+    expect(equal!.notes.join()).toContain('an order other than clock order');
     expect(skewed).toMatchObject({ verdict: 'accepted', matched: 6 });
   });
 

@@ -50,7 +50,7 @@ describe.skipIf(!hasJava)('events with times', () => {
       file('server', [buy('bob', 0, [1, 5]), buy('ann', 1, [2, 6])]),
     ]);
     expect(traces).toMatchObject([{ verdict: 'accepted', matched: 2 }]);
-    expect(traces[0]!.notes.join()).toContain('another order than that of their clocks');
+    expect(traces[0]!.notes.join()).toContain('an order other than clock order');
     expect(hidden).toEqual(['sold']);
   });
 

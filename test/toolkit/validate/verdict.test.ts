@@ -26,7 +26,7 @@ describe('the verdict of a validation', () => {
         cut: undefined,
       });
       expect(verdict).toBe('error');
-      expect(problems.join()).toContain('blind');
+      expect(problems.join()).toContain('cannot detect violations');
     }
   });
 
@@ -64,13 +64,13 @@ describe('a rejection in words', () => {
   it('shows what was recorded beside what the spec does', () => {
     const event = { file: 'run', line: 7, actions: ['Choose'], args: {} };
     const lines = rejectionLines({ ...known, event });
-    expect(lines[0]).toBe('run:7: Choose is no step of the spec: chosen should be otherwise');
+    expect(lines[0]).toBe('run:7: Choose is not a step of the spec: the spec expects a different value of chosen');
     expect(lines.slice(-3)).toEqual(['chosen differs', '  recorded: 1', '  the spec: 2']);
   });
 
   it('shows the nearest initial state where the recording starts in none', () => {
     const lines = rejectionLines(known);
-    expect(lines[0]).toContain('no initial state of the spec is where this recording starts');
+    expect(lines[0]).toContain('no initial state of the spec matches the start of this recording');
     expect(lines[1]).toBe('the nearest initial state of the spec:');
     expect(lines.slice(-3)).toEqual(['chosen differs', '  recorded: 1', '  the spec: 2']);
     expect(lines.join()).not.toContain('enabled there');
