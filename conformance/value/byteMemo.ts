@@ -1,7 +1,7 @@
 /**
- * A map from byte strings to numbers that never makes a JavaScript string.
- * Keys are copied into one arena and compared byte by byte, so a hash collision cannot lie.
- * When the arena is full the map forgets everything: it is a memory of work done, not a store.
+ * A cache from byte strings to numbers that never allocates a JavaScript string. Keys are copied
+ * into one arena and compared byte by byte, so hash collisions are harmless. When the arena is
+ * full, the whole cache is cleared, so callers must be able to recompute any entry.
  */
 export class ByteMemo {
   private arena: Uint8Array = new Uint8Array(4096);
@@ -18,7 +18,10 @@ export class ByteMemo {
     this.arenaBytesMax = arenaBytesMax;
   }
 
-  /** The number kept for bytes [start, end), or -1. `hash` must be `hashBytes` of the same bytes. */
+  /**
+   * Returns the number cached for bytes [start, end), or -1. `hash` must be `hashBytes` of the same
+   * bytes.
+   */
   get(bytes: Uint8Array, start: number, end: number, hash: number): number {
     const mask = this.slots.length - 1;
     const length = end - start;
@@ -37,7 +40,7 @@ export class ByteMemo {
     }
   }
 
-  /** Keeps `value` (>= 0) for bytes that `get` has just said it does not know. */
+  /** Caches `value` (>= 0) for a key that `get` has just reported as missing. */
   set(bytes: Uint8Array, start: number, end: number, hash: number, value: number): void {
     const length = end - start;
     if (this.arenaTop + length > this.arenaBytesMax) this.forget();
@@ -92,7 +95,10 @@ function doubled(from: Int32Array): Int32Array {
 
 export const hashSeed = 0x811c9dc5 | 0;
 
-/** The hash that ByteMemo's callers pass; scanners that see every byte anyway inline this step. */
+/**
+ * The hash that callers of `ByteMemo` must pass (FNV-1a with a final mix). Scanners that read every
+ * byte anyway inline this loop.
+ */
 export function hashBytes(bytes: Uint8Array, start: number, end: number): number {
   let hash = hashSeed;
   for (let i = start; i < end; i++) hash = Math.imul(hash ^ bytes[i]!, 0x01000193);

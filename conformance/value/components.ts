@@ -5,14 +5,14 @@ export interface Arc {
   readonly to: number;
 }
 
-/** Edges by source. */
+/** Groups edges by their source node. */
 export function adjacency<E extends Arc>(size: number, edges: readonly E[]): E[][] {
   const out: E[][] = Array.from({ length: size }, () => []);
   for (const edge of edges) (out[edge.from] as E[]).push(edge);
   return out;
 }
 
-/** Components of two members or more. */
+/** Returns the strongly connected components that have at least two nodes. */
 export function components(size: number, edges: readonly Arc[]): number[][] {
   const out = adjacency(size, edges);
   const index = new Int32Array(size).fill(-1);

@@ -7,7 +7,7 @@ export type Json = null | boolean | number | string | Json[] | { [name: string]:
 const quote = 34;
 const backslash = 92;
 
-/** Replaces each number outside strings for which `replacement` returns a text. */
+/** Replaces each number outside string literals for which `replacement` returns a string. */
 export function replaceNumbers(
   text: string,
   replacement: (token: string) => string | undefined,
@@ -29,7 +29,10 @@ export function replaceNumbers(
   return pieces.length === 0 ? text : pieces.join('') + text.slice(copied);
 }
 
-/** For traces. TLA+ has no fractions, so they become `{"#unserializable": "…"}`, as in ITF. */
+/**
+ * Rewrites the numbers of a trace. TLA+ has no fractions, so they become `{"#unserializable":
+ * "…"}`, as in ITF.
+ */
 export function withExactIntegers(text: string): string {
   return replaceNumbers(text, (token) => {
     if (!/^-?\d+$/.test(token))
@@ -39,12 +42,16 @@ export function withExactIntegers(text: string): string {
   });
 }
 
-/** Sixteen digits, with or without a point, or a possible exponent. It also matches in strings. */
+/**
+ * Matches a number that may lose precision: sixteen digits, with or without a decimal point, or a
+ * possible exponent. It may also match inside strings.
+ */
 const suspicious = /\d[\d.]{15}|\d[eE]/;
 
 /**
- * For histories, which may hold fractions. `lost` is the first number that has no exact form, such
- * as `1e400` or a fraction with too many digits. The caller must then reject the text.
+ * Rewrites the numbers of a history, which may contain fractions. `lost` is the first number that
+ * has no exact representation, such as `1e400` or a fraction with too many digits. If it is set,
+ * the caller must reject the text.
  */
 export function withExactNumbers(text: string): { text: string; lost?: string } {
   if (!suspicious.test(text)) return { text };
@@ -60,17 +67,23 @@ export function withExactNumbers(text: string): { text: string; lost?: string } 
 function isExact(token: string): boolean {
   if (token.length < 16 && !/[eE]/.test(token)) return true;
   const value = Number(token);
-  if (Number.isNaN(value)) return true; // The parser rejects it.
+  if (Number.isNaN(value)) return true; // JSON.parse will reject the token.
   if (Number.isSafeInteger(value) && /^-?\d+$/.test(token)) return true;
   return Number.isFinite(value) && isRendered(token, value);
 }
 
 const decimal = /^(-?)(0|[1-9]\d*)(?:\.(\d+))?(?:[eE]([+-]?\d+))?$/;
 
-/** From here on, JavaScript and Go also write an exponent, as Python does from 1e16. */
+/**
+ * From this magnitude on, JavaScript and Go write numbers with an exponent. Python does so from
+ * 1e16.
+ */
 const digitsEnd = 1e21;
 
-/** The digits of an integer beyond 2^53 in any notation: `1e+20` equals 1 followed by 20 zeros. */
+/**
+ * Returns the digits of an integer beyond 2^53, in any notation: `1e+20` gives 1 followed by 20
+ * zeros.
+ */
 function largeInteger(token: string): string | undefined {
   const value = Number(token);
   if (Math.abs(value) <= Number.MAX_SAFE_INTEGER) return undefined;
@@ -90,8 +103,8 @@ const digitsSure = 15;
 const digitsMax = 100;
 
 /**
- * Whether the token is how its value prints with that many digits, so that no other token equals
- * it.
+ * Whether printing the value with the token's number of digits reproduces the token, so that no
+ * other token stands for the same value.
  */
 function isRendered(token: string, value: number): boolean {
   const digits = digitsOf(token);

@@ -1,7 +1,7 @@
 /**
- * The canonical text of values: the same for equal values in any table, readable by TLC and by
- * `parse`. Fields, elements and arguments are sorted by `compareValues`, a total order of TLA+ values
- * that does not depend on numbering.
+ * Formats values as canonical TLA+ text, which both TLC and `ValueTable.parse` can read. Equal
+ * values have the same text in every table. Fields, elements and arguments are sorted by
+ * `compareValues`, a total order that does not depend on value IDs.
  */
 import {
   BOOLEAN,
@@ -64,7 +64,10 @@ export function formatValue(store: ValueStore, id: number): string {
 const formatFunction = (pairs: readonly [string, string][]): string =>
   `(${pairs.map(([key, value]) => `${key} :> ${value}`).join(' @@ ')})`;
 
-/** A total order: by kind, then numbers by size, strings by code unit, composites by size and parts. */
+/**
+ * A total order: first by kind, then numbers by value, strings by code unit, and composites by size
+ * and then by their parts.
+ */
 function compareValues(store: ValueStore, a: number, b: number): number {
   if (a === b) return 0;
   const kind = store.kinds[a]!;

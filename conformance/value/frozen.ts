@@ -1,6 +1,6 @@
 /**
- * Values that cannot change: what `ValueTable.value` hands out, and what `memo` remembers.
- * Freezing a Set or Map does not stop `add` or `set`; these do.
+ * Deeply immutable values, as returned by `ValueTable.value` and cached by `memo`. `Object.freeze`
+ * does not disable `add` or `set` on a Set or Map, so this file has subclasses that do.
  */
 import { ValueError } from './valueError.ts';
 
@@ -48,11 +48,11 @@ export class FrozenMap<K, V> extends Map<K, V> {
   }
 }
 
-// Test libraries compare constructors: to them a frozen Set is a Set.
+// Test libraries compare constructors, so a frozen Set or Map must report the built-in one.
 Object.defineProperty(FrozenSet.prototype, 'constructor', { value: Set });
 Object.defineProperty(FrozenMap.prototype, 'constructor', { value: Map });
 
-/** Objects known to be frozen all the way down; shared by all copies of this module. */
+/** Returns the set of objects known to be deeply frozen, which all copies of this module share. */
 function marks(): WeakSet<object> {
   const shared = globalThis as { [marksKey]?: WeakSet<object> };
   return (shared[marksKey] ??= new WeakSet());
@@ -60,7 +60,7 @@ function marks(): WeakSet<object> {
 
 const frozenValues = marks();
 
-/** Says that `value` never changes again, so that its number may be kept by identity. */
+/** Records that `value` is deeply frozen, so that its ID may be cached by object identity. */
 function marked<T extends object>(value: T): T {
   frozenValues.add(value);
   return value;
@@ -70,7 +70,10 @@ export function isMarkedFrozen(value: object): boolean {
   return frozenValues.has(value);
 }
 
-/** Freezes and marks arrays and plain objects in place, and puts frozen copies for Sets and Maps. */
+/**
+ * Freezes and marks arrays and plain objects in place, and replaces Sets and Maps with frozen
+ * copies.
+ */
 export function deepFreeze(value: unknown, depth = 0): unknown {
   if (typeof value !== 'object' || value === null || frozenValues.has(value)) return value;
   if (depth > 1000) {
@@ -90,7 +93,10 @@ export function deepFreeze(value: unknown, depth = 0): unknown {
   return Array.isArray(value) || isPlain(value) ? freezeFields(value, depth) : value;
 }
 
-/** A caller's own frozen object may hold a Set: then a copy takes its place. */
+/**
+ * Deeply freezes the fields. An object that the caller has already frozen is copied if one of its
+ * fields must be replaced, such as a Set.
+ */
 function freezeFields(value: object, depth: number): object {
   let fields = value as Record<string, unknown>;
   for (const key of Object.keys(fields)) {

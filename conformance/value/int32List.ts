@@ -1,4 +1,6 @@
-/** A growing list of 32-bit integers in one typed array: 4 bytes an element, no boxing. */
+/**
+ * A growable list of 32-bit integers in one typed array, with 4 bytes per element and no boxing.
+ */
 export class Int32List {
   items: Int32Array;
   length = 0;
@@ -12,7 +14,7 @@ export class Int32List {
     this.items[this.length++] = value;
   }
 
-  /** Makes room for `more` elements beyond the length. */
+  /** Ensures capacity for `more` additional elements. */
   reserve(more: number): void {
     const needed = this.length + more;
     if (needed <= this.items.length) return;
@@ -23,7 +25,7 @@ export class Int32List {
     this.items = grown;
   }
 
-  /** A copy of exactly the elements. */
+  /** Returns a copy of the elements, without the spare capacity. */
   toArray(): Int32Array {
     return this.items.slice(0, this.length);
   }

@@ -1,6 +1,8 @@
 /**
- * Which values are messages on a network: records that say what they are. What must hold: this is a
- * guess by the customs of the field, and decides nothing but what is drawn.
+ * Recognizes network messages among TLA+ values: records with a tag field such as `type`.
+ *
+ * This is a heuristic based on common naming conventions. It must affect only how values are
+ * displayed, and never a verdict.
  */
 import { isModelValue, type TlaValue } from './value.ts';
 
@@ -12,7 +14,10 @@ export function isMessage(value: TlaValue | undefined): boolean {
   return sayingFields.some((field) => Object.hasOwn(value, field));
 }
 
-/** All messages inside a value, in sets, sequences, bags and functions of these, with how many there are. */
+/**
+ * Collects all messages nested in a value's sets, sequences, bags and functions, each with its
+ * number of copies.
+ */
 export function messagesIn(
   value: TlaValue,
   found: Map<TlaValue, number> = new Map(),
@@ -34,7 +39,7 @@ export function messagesIn(
   return found;
 }
 
-/** The value without this message, wherever it lies in sets and bags. */
+/** Returns the value with the matching messages removed from all nested sets and bags. */
 export function withoutMessage(value: TlaValue, isIt: (message: TlaValue) => boolean): TlaValue {
   if (value instanceof Set) {
     const kept = [...(value as ReadonlySet<TlaValue>)].filter((each) => !isIt(each));

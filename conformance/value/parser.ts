@@ -1,7 +1,7 @@
 /**
- * Reads one TLA+ value as TLC prints it, from bytes, into a ValueStore.
- * Values may wrap over lines; record fields and set elements come in any order.
- * Names and strings are recognised by their bytes: a value seen before makes no garbage.
+ * Parses one TLA+ value, as TLC prints it, from bytes into a `ValueStore`. A value may span lines,
+ * and record fields and set elements may come in any order. Names and strings are looked up by
+ * their bytes, so parsing a value that was seen before allocates nothing.
  */
 import { ByteMemo, finishHash, hashBytes, hashSeed } from './byteMemo.ts';
 import { ShapeTrie } from './shape.ts';
@@ -10,13 +10,18 @@ import { ValueError, type ValueErrorCode } from './valueError.ts';
 import { depthMax, type ValueStore } from './valueStore.ts';
 
 const wordBytesMax = 1 << 24;
-/** All intervals of one value together: the text `1..999999` is short, what it means is not. */
+/**
+ * The maximum total size of all intervals in one value. A short text such as `1..999999` expands to
+ * a large set.
+ */
 const intervalSizeMax = 100_000;
-/** Reading a number takes more than time in proportion to its length. */
+/** Limits the length of an integer, because parsing a bigint takes more than linear time. */
 export const digitsMax = 10_000;
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-/** Bit 1: may stand in an identifier; bit 2: digit; bit 4: white space. */
+/**
+ * Character classes as bit masks: 1 for identifier characters, 2 for digits and 4 for whitespace.
+ */
 const classes = new Uint8Array(256);
 for (let c = 0; c < 256; c++) {
   const digit = c >= 48 && c <= 57;
@@ -40,7 +45,10 @@ export class ValueParser {
     this.store = store;
   }
 
-  /** The value that fills bytes [start, end) but for white space around it. */
+  /**
+   * Parses bytes [start, end), which must contain exactly one value and optional whitespace, and
+   * returns its ID.
+   */
   parse(bytes: Uint8Array, start: number, end: number): number {
     this.bytes = bytes;
     this.at = start;
@@ -57,7 +65,7 @@ export class ValueParser {
     }
   }
 
-  /** The next byte that is no white space; -1 at the end. */
+  /** Skips whitespace and returns the next byte without consuming it, or -1 at the end. */
   private space(): number {
     while (this.at < this.end) {
       const c = this.bytes[this.at]!;
@@ -147,7 +155,9 @@ export class ValueParser {
     return this.store.finishFunction(base);
   }
 
-  /** A number, an interval a..b, which TLC prints unevaluated, or a model value such as 1a. */
+  /**
+   * Parses a number, an interval a..b (which TLC prints unevaluated), or a model value such as 1a.
+   */
   private number(): number {
     const start = this.at;
     const low = this.integer();
@@ -211,7 +221,7 @@ export class ValueParser {
     return this.fieldNames[number]!;
   }
 
-  /** TRUE, FALSE, or a model value. */
+  /** Parses TRUE, FALSE, BOOLEAN or a model value. */
   private word(): number {
     const end = this.wordEnd();
     const hash = hashBytes(this.bytes, this.at, end);

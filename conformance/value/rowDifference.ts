@@ -1,11 +1,14 @@
 /**
- * The differences between two values or states, down to the smallest parts that differ:
- * `log["r1"][2]` rather than two whole functions.
+ * Finds the differences between two values or states, down to the smallest parts that differ, such
+ * as `log["r1"][2]` rather than two whole functions.
  */
 import type { ValueTable } from './table.ts';
 import { entriesOf, type Entries, type TlaValue } from './value.ts';
 
-/** A difference as TLA+ text. If only one side has the part, the other is absent. */
+/**
+ * A difference as TLA+ text, at the path `at`. If only one side has the part, the other side's
+ * field is absent.
+ */
 export interface PartDifference {
   readonly at: string;
   readonly code?: string;
@@ -23,13 +26,13 @@ export interface VariableDifference {
 export interface Columns {
   readonly values: ValueTable;
   readonly variables: readonly string[];
-  /** The columns that are compared. */
+  /** The indexes of the variables to compare. */
   readonly columns: Int32Array;
 }
 
 export type Ids = ArrayLike<number>;
 
-/** The variables in which the rows differ. `code` and `model` are rows of value ids. */
+/** Returns the variables in which the rows differ. `code` and `model` are rows of value IDs. */
 export function rowDifferences(o: Columns, code: Ids, model: Ids): VariableDifference[] {
   const found: VariableDifference[] = [];
   for (const column of o.columns) {
@@ -44,7 +47,10 @@ export function rowDifferences(o: Columns, code: Ids, model: Ids): VariableDiffe
   return found;
 }
 
-/** Which of `candidates` differs least from `row`: in variables first, then in parts of them. */
+/**
+ * Returns the index of the candidate that differs from `row` in the fewest variables, and among
+ * those in the fewest parts. Returns -1 if there are no candidates.
+ */
 export function nearest(o: Columns, row: Ids, candidates: readonly Ids[]): number {
   let best = -1;
   let bestDistance = Infinity;
@@ -57,7 +63,7 @@ export function nearest(o: Columns, row: Ids, candidates: readonly Ids[]): numbe
   return best;
 }
 
-/** The parts in which a value of the code differs from one of the model, as text. */
+/** Returns, as text, the parts in which the code's value differs from the model's. */
 function partsOf(values: ValueTable, name: string, code: TlaValue, model: TlaValue) {
   const text = (value: TlaValue | undefined) =>
     value === undefined ? undefined : values.format(values.intern(value));
@@ -71,15 +77,18 @@ function partsOf(values: ValueTable, name: string, code: TlaValue, model: TlaVal
   });
 }
 
-/** If only one side has the part, the other is absent. */
+/**
+ * A part in which two values differ. If only one side has the part, the other side's field is
+ * absent.
+ */
 export interface ValueDifference {
   /** The path to the part, such as `log["r1"][2]`. For an element, the path to its set. */
   readonly at: string;
   readonly left?: TlaValue;
   readonly right?: TlaValue;
-  /** The part is an element of the set at `at`, which only one side has. */
+  /** True if the part is an element of the set at `at` that only one side contains. */
   readonly isElement: boolean;
-  /** The argument that leads to this part, where it is an entry of a function. */
+  /** If the part is an entry of a function, the argument that selects it. */
   readonly key?: TlaValue;
 }
 
@@ -89,7 +98,8 @@ interface Place {
 }
 
 /**
- * The parts in which two values differ, in the order of the left value. `name` starts each path.
+ * Returns the parts in which two values differ, in the order of the left value. Each path starts
+ * with `name`.
  */
 export function partDifferences(
   values: ValueTable,
@@ -151,7 +161,7 @@ function byKeyId(values: ValueTable, value: TlaValue): Map<number, Entries[numbe
   return entries && new Map(entries.map((entry) => [values.intern(entry[0]), entry]));
 }
 
-/** What selects `key` from `value` in a path: `.field` or `[argument]`. */
+/** Returns the path segment that selects `key` from `value`: `.field` or `[argument]`. */
 function selector(values: ValueTable, value: TlaValue, key: TlaValue): string {
   if (Array.isArray(value)) return `[${key as number}]`;
   const isField = !(value instanceof Map) && /^[A-Za-z]\w*$/.test(key as string);

@@ -1,14 +1,15 @@
 /**
- * The field names of records. A record is walked name by name through a trie, in whatever order its
- * fields come; each end of a walk knows the one shape (sorted names) all orders of it share.
+ * Interns the shapes of records, where a shape is a sorted list of field names. A record's field
+ * names form a path through a trie, in whatever order they arrive. The node at the end of each path
+ * caches the shape, whose ID is the same for every ordering of those names.
  */
 import { ValueError } from './valueError.ts';
 
 export interface Shape {
   readonly id: number;
-  /** Sorted, without repeats. */
+  /** Sorted, without duplicates. */
   readonly names: readonly string[];
-  /** Where each sorted name stood in the walk; undefined where the walk was sorted already. */
+  /** The position of each sorted name in the trie path; undefined if the path is already sorted. */
   readonly order: readonly number[] | undefined;
 }
 
@@ -16,7 +17,10 @@ class ShapeNode {
   shape: Shape | undefined;
   readonly name: string;
   readonly parent: ShapeNode | undefined;
-  /** The last step taken: records of one kind come in one order nearly always. */
+  /**
+   * Caches the last child that was looked up, because records of one kind nearly always list their
+   * fields in the same order.
+   */
   private lastName: string | undefined;
   private last: ShapeNode | undefined;
   private readonly steps = new Map<string, ShapeNode>();
@@ -41,11 +45,14 @@ class ShapeNode {
 
 export class ShapeTrie {
   readonly root = new ShapeNode('', undefined);
-  /** By shape id; each in sorted order. */
+  /** The shapes with their names in sorted order, indexed by shape ID. */
   readonly shapes: Shape[] = [];
   private readonly byNames = new Map<string, Shape>();
 
-  /** The shape of the walk that ended at `node`. Names must not repeat: the caller has seen to it. */
+  /**
+   * Returns the shape of the path that ends at `node`. The caller must ensure that no name occurs
+   * twice.
+   */
   shapeOf(node: ShapeNode): Shape {
     if (node.shape !== undefined) return node.shape;
     const walked: string[] = [];
@@ -66,7 +73,7 @@ export class ShapeTrie {
     return node.shape;
   }
 
-  /** True if a name stands twice on the walk to `node`. */
+  /** Whether a name occurs twice on the path to `node`. */
   static repeats(node: ShapeNode): boolean {
     const seen = new Set<string>();
     for (let at = node; at.parent !== undefined; at = at.parent) {
@@ -77,7 +84,10 @@ export class ShapeTrie {
   }
 }
 
-/** TLA+ strings hold whole characters, so that text read back is the text written. */
+/**
+ * Throws if the string has a lone surrogate, which would not survive being written as text and read
+ * back.
+ */
 export function assertWellFormed(text: string): void {
   if (!/\p{Surrogate}/u.test(text)) return;
   throw new ValueError(

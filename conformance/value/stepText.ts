@@ -16,14 +16,17 @@ export interface StepText {
   readonly state: StateText;
 }
 
-/** A step of a counterexample, recording or scenario. Whatever it omits, the spec chooses. */
+/**
+ * A step of a counterexample, recording or scenario. The spec may choose any value for a field that
+ * the step omits.
+ */
 export interface GivenStep {
   readonly action?: string | undefined;
   /** Matched by name. */
   readonly args?: readonly NamedArgument[] | undefined;
   readonly state?: StateText | undefined;
-  /** Describes a first state that need not be an initial state. */
+  /** Describes the first state, which need not be an initial state of the spec. */
   readonly label?: string | undefined;
-  /** Shown at this step, in addition to what the explorer finds. */
+  /** A problem to show at this step, in addition to any that the explorer finds. */
   readonly problem?: string | undefined;
 }

@@ -1,6 +1,7 @@
 /**
- * The table of TLA+ values: equal values have equal numbers, whatever the order of record fields, of
- * set elements, or the JavaScript form they came in. Numbers of one table mean nothing in another.
+ * Interns TLA+ values as integer IDs. Equal values have the same ID, regardless of the order of
+ * record fields or set elements and of their JavaScript representation. An ID is meaningful only in
+ * its own table.
  */
 import { formatValue, pairsOf } from './format.ts';
 import { FrozenMap, FrozenSet, isMarkedFrozen } from './frozen.ts';
@@ -64,7 +65,7 @@ export class ValueTable {
 
   private assertKnown(id: number): void {
     if (Number.isInteger(id) && id >= 0 && id < this.store.size) return;
-    throw new RangeError(`no value has the number ${id}`);
+    throw new RangeError(`no value has the ID ${id}`);
   }
 
   private build(id: number): TlaValue {
@@ -157,7 +158,8 @@ export class Interner {
       this.known.set(value, id);
       return id;
     }
-    // A plain object of another realm has a prototype too, and that one has none.
+    // A plain object from another realm has a different Object.prototype, whose own prototype is
+    // null.
     if (Object.getPrototypeOf(prototype) !== null) {
       refuse(`an object of class ${value.constructor?.name ?? 'unknown'}`);
     }
@@ -198,7 +200,7 @@ export class Interner {
   }
 }
 
-/** The canonical text of a value that belongs to no table. */
+/** Returns the canonical text of a value without requiring a table. */
 export function canonicalText(value: TlaValue): string {
   const table = new ValueTable();
   return table.format(table.intern(value));

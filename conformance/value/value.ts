@@ -1,10 +1,15 @@
 /**
- * TLA+ values as JavaScript values, and what a binding needs to make them.
+ * The JavaScript representation of TLA+ values, and the helpers that a binding needs to create
+ * them.
  *
- * A sequence or tuple is an array; a record (any function whose domain is strings) a plain object;
- * any other function a Map; a set a Set; an integer a number while it is safe, else a bigint.
- * Equality is TLA+'s, not JavaScript's: a Map over 1..n equals the array, a Map over strings the
- * object, and the empty Map, object and array are all <<>>. `ValueTable` decides it.
+ * - A sequence or tuple is an array.
+ * - A record (any function whose domain consists of strings) is a plain object.
+ * - Any other function is a Map, and a set is a Set.
+ * - An integer is a number within the safe range, and a bigint outside it.
+ *
+ * Equality follows TLA+, not JavaScript: a Map over 1..n equals the array, a Map over strings
+ * equals the object, and the empty Map, object and array all equal <<>>. `ValueTable` implements
+ * this equality.
  */
 import { deepFreeze } from './frozen.ts';
 import { ValueError } from './valueError.ts';
@@ -48,7 +53,7 @@ function registry(): Map<string, ModelValue> {
   return (shared[registryKey] ??= new Map());
 }
 
-/** A TLA+ identifier, or a reserved word. */
+/** Matches a TLA+ identifier or reserved word. */
 export const identifier = /^(?=.*[A-Za-z])[A-Za-z0-9_]+$/;
 const reserved = new Set(['TRUE', 'FALSE', 'BOOLEAN', 'STRING', 'Int', 'Nat', 'Real', 'SUBSET']);
 
@@ -77,7 +82,7 @@ export function isModelValue(value: unknown): value is ModelValue {
 
 export type Entries = readonly (readonly [key: TlaValue, value: TlaValue])[];
 
-/** Undefined unless the value is a record, a sequence or a function. */
+/** Returns the entries of a record, sequence or function, and undefined for any other value. */
 export function entriesOf(value: TlaValue): Entries | undefined {
   if (typeof value !== 'object' || isModelValue(value) || value instanceof Set) return undefined;
   if (value instanceof Map) return [...(value as ReadonlyMap<TlaValue, TlaValue>)];

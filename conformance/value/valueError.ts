@@ -1,6 +1,6 @@
 /**
- * The one error of the value room: text or a JavaScript value that is no TLA+ value.
- * `code` is stable and meant for programs, the message for people, `next` says what to do.
+ * The error for text or a JavaScript value that is not a valid TLA+ value. `code` is stable and
+ * meant for programs, the message is for people, and `next` tells the user what to do.
  */
 import { shareClass } from './sharedClass.ts';
 

@@ -1,10 +1,11 @@
 /**
- * Hash-consed TLA+ values: each value stands once, under one number, its parts by their numbers.
+ * Hash-consed storage for TLA+ values. Each value is stored once under one ID, and refers to its
+ * parts by their IDs. This is low-level code, and most callers should use `ValueTable`.
  *
- * What must hold: two values are equal in TLA+ if and only if their numbers are equal. Hence every
- * function with domain 1..n is stored as a sequence, every function over strings as a record, every
- * function with an empty domain as <<>>, sets and function domains sorted by number, without repeats.
- * Only this room uses it; others use `ValueTable`.
+ * Invariant: Two values are equal in TLA+ if and only if their IDs are equal. To ensure this:
+ * - A function with domain 1..n is stored as a sequence, a function over strings as a record, and a
+ *   function with an empty domain as <<>>.
+ * - Sets and function domains are sorted by ID and have no duplicates.
  */
 import { Int32List } from './int32List.ts';
 import { assertWellFormed, ShapeTrie, type Shape } from './shape.ts';
@@ -20,22 +21,28 @@ export const RECORD = 5;
 export const FUNCTION = 6;
 export const SET = 7;
 
-/** No value of a model nests deeper; it keeps every recursion of this room off the stack's end. */
+/**
+ * The maximum nesting depth of a value, which keeps recursive traversals from overflowing the
+ * stack.
+ */
 export const depthMax = 1000;
 const smallMin = -1024;
 const smallMax = 4096;
 
 export class ValueStore {
-  /** Per value: its kind, its JavaScript form once made, and where its parts stand. */
+  /**
+   * Parallel arrays indexed by ID: each value's kind, its JavaScript form once that is built, and
+   * the offset and number of its parts in `parts`.
+   */
   kinds: Uint8Array = new Uint8Array(1024);
   readonly forms: (TlaValue | undefined)[] = [];
   readonly starts = new Int32List();
   readonly counts = new Int32List();
-  /** For a record the number of its shape. */
+  /** For a record, the ID of its shape. */
   readonly extras = new Int32List();
   readonly parts = new Int32List(4096);
   readonly shapes = new ShapeTrie();
-  /** Parts of the value under construction; `stackTop` is its end. */
+  /** The parts of the values under construction. `stackTop` is the first free index. */
   stack: Int32Array = new Int32Array(1024);
   stackTop = 0;
   size = 0;
@@ -56,7 +63,9 @@ export class ValueStore {
     this.emptySequence = this.finishSequence(0);
   }
 
-  /** A copy of the parts of a composite value. A function's arguments and results alternate. */
+  /**
+   * Returns a copy of the parts of a composite value. A function's arguments and results alternate.
+   */
   partsOf(id: number): number[] {
     const start = this.starts.items[id]!;
     return Array.from(this.parts.items.subarray(start, start + this.counts.items[id]!));
@@ -76,7 +85,9 @@ export class ValueStore {
     this.stack[this.stackTop++] = id;
   }
 
-  /** `value` must be an integer; a bigint only where it is not safe as a number. */
+  /**
+   * Interns an integer. `value` may be a bigint only if it is outside the safe range of numbers.
+   */
   integer(value: number | bigint): number {
     if (typeof value === 'number' && value >= smallMin && value <= smallMax) {
       const known = this.small[value - smallMin]!;
@@ -107,12 +118,15 @@ export class ValueStore {
     return id;
   }
 
-  /** The sequence of the parts pushed since `base`. */
+  /** Interns the sequence of the parts pushed since `base`. */
   finishSequence(base: number): number {
     return this.find(SEQUENCE, base, 0);
   }
 
-  /** The record whose fields were pushed since `base` in the order `shape` was walked. */
+  /**
+   * Interns the record whose field values were pushed since `base`, in the order of the trie path
+   * that produced `shape`.
+   */
   finishRecord(base: number, shape: Shape): number {
     const count = shape.names.length;
     if (count === 0) return this.emptySequence;
@@ -125,7 +139,10 @@ export class ValueStore {
     return this.find(RECORD, base, shape.id);
   }
 
-  /** The set of the parts pushed since `base`, in any order, repeats allowed. */
+  /**
+   * Interns the set of the parts pushed since `base`, which may be in any order and contain
+   * duplicates.
+   */
   finishSet(base: number): number {
     const count = this.stackTop - base;
     const stack = this.stack;
@@ -147,7 +164,7 @@ export class ValueStore {
     return this.find(SET, base, 0);
   }
 
-  /** The function of the pairs (key, value) pushed since `base`, in any order. */
+  /** Interns the function whose (key, value) pairs were pushed since `base`, in any order. */
   finishFunction(base: number): number {
     const pairs: [number, number][] = [];
     for (let i = base; i < this.stackTop; i += 2) pairs.push([this.stack[i]!, this.stack[i + 1]!]);
@@ -193,7 +210,10 @@ export class ValueStore {
     return this.finishRecord(base, this.shapes.shapeOf(node));
   }
 
-  /** The number of the composite value whose parts stand on the stack since `base`; pops them. */
+  /**
+   * Pops the parts pushed since `base` and returns the ID of their composite value, which is added
+   * if it is new.
+   */
   private find(kind: number, base: number, extra: number): number {
     const count = this.stackTop - base;
     const stack = this.stack;
