@@ -1,4 +1,4 @@
-/** A `combinations` entry of models.json as a task. */
+/** Runs a `combinations` entry of models.json as a task of `verify`. */
 import { checkCombinations } from '../combinations/checkCombinations.ts';
 import type { RunContext, TaskTools } from '../model/runContext.ts';
 import { combinationsSummary } from '../report/combinationsText.ts';

@@ -1,4 +1,4 @@
-/** A harness as a task. */
+/** Runs a harness as a task of `verify`. */
 import { runHarness } from '../harness/runHarness.ts';
 import type { RunContext, TaskTools } from '../model/runContext.ts';
 import { runsSummary } from '../report/harnessText.ts';

@@ -1,7 +1,11 @@
 /**
- * One model from end to end: TLC's verdict against what models.json expects, every edge of the
- * graph on the code, histories of its behaviours. What must hold: a part that did not run is
- * said to be skipped, and a graph that is empty fails.
+ * Runs the `verify` task of one model. It compares the model checker's verdict with the expectation
+ * in models.json, replays every edge of the state graph on the code, and checks the client
+ * histories of the model's behaviours.
+ *
+ * Invariants:
+ * - A part that did not run is reported as skipped.
+ * - An empty state graph is a failure.
  */
 import { basename } from 'node:path';
 import { Cache } from '../sources/cache.ts';
@@ -27,12 +31,11 @@ import { hasLockfile } from '../model/surroundings.ts';
 import type { NegativeControl } from '../replay/negativeControls.ts';
 import type { RunContext, TaskTools } from '../model/runContext.ts';
 
-/** What one model's task works with. */
 interface Work extends ReplayWork {
   readonly cache: Cache;
 }
 
-/** Results computed from a graph and a binding. */
+/** The results of running the code on a model: the replay, and the check of client histories. */
 interface OnCode {
   readonly replayed?: Replayed;
   readonly histories?: Replayed;
@@ -49,7 +52,10 @@ export async function runModel(
   return task.model.exec === undefined ? checked(task, work) : executed(task, work);
 }
 
-/** The adapter starts first, because the names of its actions decide how Next is split. */
+/**
+ * Checks a model whose code is an external adapter. The adapter starts first, because its action
+ * names determine how Next is split.
+ */
 async function executed(task: ModelTask, work: Work): Promise<TaskResult> {
   const { model, context, tools } = work;
   if (context.tlc === undefined) return notExplored(model, 'no Java: SANY parses its spec');
@@ -70,7 +76,8 @@ async function checked(task: ModelTask, work: Work): Promise<TaskResult> {
   if (facts === undefined) return notExplored(task.model, explored.missing ?? '');
   const expected = context.tlc === undefined ? [] : mismatches(task.model, facts);
   const done = failed === undefined ? await onCode(work, explored, facts) : undefined;
-  // What the code did just now is no old news, even where TLC's part of it is.
+  // The result counts as cached only if the code was not run again, even if the model check was
+  // cached.
   const cached = explored.cached && done?.cached !== false;
   const report = reportOf(task.model, {
     facts,
@@ -103,10 +110,10 @@ function notChecked({ name }: Model): TaskResult['skipped'][number] {
   return { what: `TLC's check of ${name}`, reason: 'no Java: the recorded graph was replayed' };
 }
 
-/** How the run differs from its row in models.json. */
+/** Lists the ways in which the model check differs from the expectation in models.json. */
 function mismatches({ row }: Model, facts: ModelCheckResult): string[] {
   const { expect } = row;
-  // No model is there to show nothing, not even one that must fail.
+  // A model without states is always an error, even if it is expected to fail.
   if (facts.kind === 'empty') {
     return [`${facts.message ?? ''}\nnext: Correct Init, or the constants that the cfg gives it.`];
   }
@@ -139,7 +146,8 @@ async function onCode(
     if (graph === undefined) return {};
     const isReplayed = model.row.replay || adapter !== undefined;
     const replayed = isReplayed ? await replayModel(work, { graph, facts }) : undefined;
-    // Code that has blocked once would only use up the time limit again.
+    // Skip the tours if the replay was inconclusive, because code that blocked once would only use
+    // up the time limit again.
     const hasTours = model.row.tours && adapter === undefined && replayed?.verdict !== 'unknown';
     const histories =
       hasTours && (await replayModel(work, { graph, facts }, { histories: model.name }));
@@ -148,7 +156,10 @@ async function onCode(
   return adapter ? { result: await run(), cached: false } : kept(work, explored.key, run);
 }
 
-/** Only passes are kept: a failure is worth the time to be seen again. */
+/**
+ * Returns a cached result, or computes it. Only passing results are cached, so a failure is always
+ * reproduced.
+ */
 async function kept(
   { model, context, cache }: Work,
   key: string,
@@ -178,7 +189,10 @@ function casesOf(result: OnCode | undefined): NegativeControl[] {
   return [...(result?.replayed?.knownBad ?? []), ...(result?.histories?.knownBad ?? [])];
 }
 
-/** A model that must fail shows how it does: that is what it is there for. */
+/**
+ * Collects graphs, counterexamples and histories for the report. A model that is expected to fail
+ * also shows its counterexample, since that is its purpose.
+ */
 async function picturesOf(
   { model, context }: Work,
   { explored, facts, done }: Omit<Parts, 'expected'>,
@@ -248,7 +262,7 @@ function lineOf(report: ModelReport): string {
   return parts.filter((part) => part !== '').join(', ');
 }
 
-/** A model that is too large to explore is sampled, by guided walks or by TLC's simulation. */
+/** Samples a model that is too large to explore, by guided walks or by TLC's simulation. */
 async function sampled(work: Work): Promise<TaskResult> {
   const { model, context } = work;
   const { mode } = model.row;
@@ -256,7 +270,7 @@ async function sampled(work: Work): Promise<TaskResult> {
   if (context.tlc === undefined)
     return notExplored(
       model,
-      `no Java: ${isGuided ? 'SANY parses its spec' : 'TLC makes its behaviours'}`,
+      `no Java: ${isGuided ? 'SANY parses its spec' : 'TLC generates its behaviours'}`,
     );
   const key = hashParts([mode, model.hash, context.tlc.sha256]);
   const { result, cached } = await kept(work, key, async () => ({

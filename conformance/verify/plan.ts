@@ -1,6 +1,7 @@
 /**
- * Plans the tasks of a run. Invariant: every check of the project that the run leaves out is listed
- * as skipped, with a reason.
+ * Plans the tasks of a `verify` run.
+ *
+ * Invariant: Every check of the project that the run omits is listed as skipped, with a reason.
  */
 import { basename } from 'node:path';
 import type { DeclaredProof } from '../model/declaredProof.ts';
@@ -34,7 +35,8 @@ export function plan(project: Project, options: PlanOptions): Plan {
   const chosen = project.models.filter((model) => whyNotSelected(model, options) === undefined);
   const names = new Set(chosen.map(({ name }) => name));
   const mutants = project.mutants.filter(({ model }) => names.has(model.name));
-  // A mutant's control runs too, or killing the mutant would prove nothing.
+  // A mutant's control (the unmutated model) must run too, or killing the mutant would prove
+  // nothing.
   for (const { control } of mutants) names.add(control.name);
   const models = project.models.filter(({ name }) => names.has(name));
   const proofs = planProofs(project.proofs, options);
@@ -63,7 +65,10 @@ export function plan(project: Project, options: PlanOptions): Plan {
   };
 }
 
-/** Results arrive protocol by protocol, so the config decides what a user sees first. */
+/**
+ * Ranks tasks by the order of their spec directories in the config. Results then arrive protocol by
+ * protocol, and the config determines which the user sees first.
+ */
 function inConfigOrder(
   tasks: readonly Scheduled<Task>[],
   checks: readonly { readonly room: string }[],
@@ -78,7 +83,8 @@ function inConfigOrder(
 
 const isSpec = ({ kind }: Mutant): boolean => kind === 'spec';
 
-// The seconds that models.json gives, or else an estimate from the number of generated states.
+// Estimates a model's run time, from the seconds given in models.json or else from the number of
+// generated states.
 function costOf({ row }: Model): number {
   const { expect, simulate, guided } = row;
   if (row.mode === 'guided') return 1 + (row.seconds ?? guided?.seconds ?? 10);
@@ -96,13 +102,19 @@ function modelTask(model: Model, mutants: readonly Mutant[]): Scheduled<Task> {
   return { task, id: model.name, cost: 1_000 + costOf(model), ...subjectsOf(model) };
 }
 
-/** One task already uses all the subjects that a running binding allows. */
+/**
+ * Makes the tasks that share a running binding or an adapter mutually exclusive, because one task
+ * already starts as many instances as the binding allows.
+ */
 function subjectsOf({ binding, exec }: Model): { uses?: string } {
   if (exec !== undefined) return { uses: exec };
   return binding?.isRunning === true ? { uses: binding.path } : {};
 }
 
-/** They wait for their models, on which the engine must first agree with TLC. */
+/**
+ * Plans the tasks for spec mutants. Each waits for its models, on which the engine must first agree
+ * with TLC.
+ */
 function specMutantTasks(
   project: Project,
   mutants: readonly Mutant[],
@@ -197,10 +209,10 @@ export function planProofs(proofs: readonly DeclaredProof[], options: PlanOption
   return { tasks, skipped };
 }
 
-/** Roughly what the engine finds in a second; it only orders the tasks. */
+/** A rough estimate of the engine's speed, which is used only to order tasks. */
 const statesPerSecond = 10_000;
 
-/** Every entry runs in both tiers. The tier chooses its budget. */
+/** Every entry runs in both tiers. The tier determines only its state budget. */
 function planCombinations(project: Project, options: PlanOptions): Plan {
   const { tier, java } = options;
   const tasks: Scheduled<Task>[] = [];
@@ -221,7 +233,10 @@ function planCombinations(project: Project, options: PlanOptions): Plan {
   return { tasks, skipped };
 }
 
-/** A harness waits for the graphs and counterexamples of its directory, and then starts first. */
+/**
+ * A harness waits for the graphs and counterexamples of its directory, and then starts before other
+ * tasks.
+ */
 function planHarnesses(
   project: Project,
   options: PlanOptions,
@@ -265,8 +280,9 @@ interface Selectable {
 }
 
 /**
- * Undefined if the check is selected. `--only` with a name reaches into the long tier unless a tier
- * was given; with a spec directory it never does.
+ * Returns why a check is skipped, or undefined if it is selected. `--only` with a check's name also
+ * selects from the long tier, unless a tier was given explicitly. With a spec directory, it never
+ * does.
  */
 function whyNotSelected(
   { name, room, row }: Selectable,
@@ -280,7 +296,7 @@ function whyNotSelected(
     : undefined;
 }
 
-/** A misspelt name would otherwise check nothing. */
+/** Throws if `--only` selects nothing, so that a misspelt name is not silently accepted. */
 function requireSelection(checks: readonly Selectable[], options: PlanOptions): void {
   const reasons = checks.map((check) => whyNotSelected(check, options));
   if (options.only === undefined || reasons.includes(undefined)) return;

@@ -1,7 +1,10 @@
 /**
- * Where tasks run: in worker threads, so that two models are read, replayed and checked side
- * by side, or in this thread. What must hold: when the run is ended, every worker is told, ends
- * its JVM and answers before the pool closes.
+ * The pool that runs the tasks of `verify`. It uses worker threads, so that several models are
+ * loaded, checked and replayed in parallel. If the worker script is not built, tasks run in this
+ * thread.
+ *
+ * Invariant: When the run is aborted, every worker is notified, stops its JVM and replies before
+ * the pool closes.
  */
 import type { RunContext } from '../model/runContext.ts';
 import { builtWorker, WorkerPool } from '../model/workerPool.ts';
@@ -17,7 +20,7 @@ export interface TaskPool {
   close(): Promise<void>;
 }
 
-/** What a worker tells of its task. */
+/** A progress message that a worker sends about its task. */
 export interface TaskProgress {
   readonly kind: keyof Listener;
   readonly text: string;

@@ -1,4 +1,7 @@
-/** A proof of models.json and its mutants, which share one solver process. */
+/**
+ * Runs a proof from models.json and its mutants as a task of `verify`. They share one solver
+ * process.
+ */
 import type { DeclaredProof } from '../model/declaredProof.ts';
 import type { RunContext, TaskTools } from '../model/runContext.ts';
 import type { MutantRow } from '../model/tables.ts';

@@ -55,7 +55,8 @@ export async function replayModel(
     ...(adapter ? { binding: adapter } : { path: model.binding!.path }),
     signal: tools.signal,
     timeoutMs: context.limits.timeoutMs,
-    // These runs are exhaustive, and may rightly take longer than TLC did.
+    // These runs are exhaustive and may legitimately take longer than TLC did, so the time limit
+    // applies to each call.
     limitsEachCall: given.mode !== 'guided' && (isPure || given.histories !== undefined),
     reusesThread: isPure,
     spec: { files, cache, ...(jar !== undefined && { jar }) },
@@ -67,7 +68,7 @@ export async function replayModel(
   const more = run.failureCount - causes.length;
   if (more > 0) problems.push(`and ${more} more similar failures in this replay`);
   if (verdict === 'unknown') problems.push(`replay is inconclusive: ${reason ?? ''}`);
-  // The summary reports an accepted control itself.
+  // A negative control that was wrongly accepted is reported by the summary, and not here.
   else if (problems.length === 0 && run.knownBad.length === 0 && reason) problems.push(reason);
   const warnings = [...run.warning, ...(guided ? run.gaps.map(({ text }) => text) : [])];
   const { problem, warning } = edgeCoverageFindings(run, isPure);

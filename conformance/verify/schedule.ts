@@ -1,15 +1,19 @@
 /**
- * Runs tasks side by side, by rank and then longest first, each after the one it waits for.
- * What must hold: every task runs once or the run was ended; one that fails does not hold up the rest.
+ * Runs tasks concurrently, ordered by rank and then by decreasing cost. A task starts only after
+ * its dependencies have finished.
+ *
+ * Invariants:
+ * - Every task runs exactly once, unless the run is aborted.
+ * - A failed task does not block the others, provided that `run` resolves instead of rejecting.
  */
 export interface Scheduled<T> {
   readonly task: T;
   readonly id: string;
   /** Lower ranks start first, whatever their cost. Default: 0. */
   readonly rank?: number;
-  /** Expected cost in any unit; it only orders the work. */
+  /** The expected cost, in any unit. It is used only to order the tasks. */
   readonly cost: number;
-  /** The ids of the tasks that must have ended first. */
+  /** The IDs of the tasks that must finish first. */
   readonly after?: string | readonly string[];
   /** Tasks that name the same resource never run at the same time. */
   readonly uses?: string;

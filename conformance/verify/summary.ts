@@ -1,6 +1,6 @@
 /**
- * From the answers of all tasks to the one report: totals, problems in words, the verdict and
- * the exit code.
+ * Combines the results of all tasks into the `verify` report: totals, problem descriptions, the
+ * verdict and the exit code.
  */
 import { exitCodes } from '../report/exitCodes.ts';
 import { failureParagraphs, proofWarnings } from '../report/proofText.ts';
@@ -29,7 +29,7 @@ export interface SummaryInput {
   readonly answers: readonly TaskResult[];
   readonly skipped: VerifyReport['skipped'];
   readonly environment: VerifyReport['environment'];
-  /** Every model of the tier ran, none was left out by --only. */
+  /** True if every model of the tier was selected, because --only was not given. */
   readonly complete: boolean;
   readonly interrupted: boolean;
   readonly seconds: number;
@@ -108,7 +108,9 @@ export function summarize(input: SummaryInput): VerifyReport {
   };
 }
 
-/** Nothing was shown to the checks that they must reject: their passes prove nothing. */
+/**
+ * Without a negative control, a passing check proves nothing, because it might be unable to fail.
+ */
 const unproved = 'no known-bad case was run: the check itself is not checked';
 const isChecked = ({ verdict }: ModelReport): boolean => verdict === 'ok';
 
@@ -123,8 +125,9 @@ interface Found {
   readonly problems: readonly string[];
 }
 
-// A violation outweighs what could not be done: it is certain. On a machine that fails, what
-// looks like a mistake in a spec may be its doing: a full disk cuts files short.
+// Chooses the exit code. A violation takes precedence over errors, because it is certain. An
+// environment error takes precedence over a usage error, because it can cause one: a full disk
+// truncates files, which looks like a mistake in a spec.
 function exitOf(input: SummaryInput, { checks, mutants, errors, problems }: Found): Exit {
   if (input.interrupted) return 'interrupted';
   const kinds = new Set<Exit>(errors.map(({ exit }) => exit));
@@ -158,7 +161,10 @@ function isProblem({ verdict }: MutantReport): boolean {
   return verdict === 'survived' || verdict === 'error';
 }
 
-/** Models too small to reach an action show nothing of it; some model of the room must. */
+/**
+ * Reports the actions that no replayed model of their spec directory reaches. A model that is too
+ * small to reach an action does not test it, so some other model must.
+ */
 function unreached(models: readonly ModelReport[]): string[] {
   const missing = models.some(
     ({ verdict, mode }) =>
@@ -175,13 +181,13 @@ function unreached(models: readonly ModelReport[]): string[] {
   return [...reached].filter(([, edges]) => edges === 0).map(([text]) => text);
 }
 
-/** An error that has a line of its own is not said twice. */
+/** Returns a filter that drops the mutants whose error is already reported as a task error. */
 function notSaidBy(errors: readonly TaskError[]): (mutant: MutantReport) => boolean {
   const said = new Set(errors.map(({ what }) => what));
   return ({ id, file }) => !said.has(`mutant ${id} (${file})`);
 }
 
-/** Not even one model could be checked or replayed: that is no pass. */
+/** Whether every check was skipped, which must not count as a pass. */
 function nothingRan(checks: readonly Check[]): boolean {
   return checks.length > 0 && checks.every(({ verdict }) => verdict === 'skipped');
 }

@@ -1,6 +1,6 @@
 /**
- * What a worker of the main job is asked and what it answers. Plain data: both cross from
- * one thread to another.
+ * The tasks that `verify` sends to its workers, and their results. Both are plain data, because
+ * they cross thread boundaries.
  */
 import type { CombinationsRequest } from '../combinations/checkCombinations.ts';
 import type { HarnessRequest } from '../harness/runHarness.ts';
@@ -20,28 +20,34 @@ export interface ModelTask {
   readonly kind: 'model';
   readonly name: string;
   readonly model: Model;
-  /** The engine must search all of the model before it may kill them. */
+  /**
+   * If true, the engine must search the whole model, because only then is it trusted to kill the
+   * model's spec mutants.
+   */
   readonly hasSpecMutants?: boolean;
 }
 
-/** Spec mutants whose models have one root module: SANY reads it once for all. */
+/** Spec mutants whose models share a root module, so that SANY parses it only once. */
 export interface SpecMutantsTask {
   readonly kind: 'spec-mutants';
   readonly name: string;
   readonly mutants: readonly Mutant[];
-  /** TLC judges all of them too, not a tenth. */
+  /** In the long tier, TLC confirms all of the mutants instead of a tenth. */
   readonly isLong: boolean;
-  /** A harness will follow their counterexamples, so they are cached. */
+  /** If true, the counterexamples are cached, because a harness will replay them. */
   readonly keepsCounterexamples: boolean;
 }
 
-/** All code mutants that one model kills: they share its graph. */
+/** All code mutants that one model must kill. They share the model's state graph. */
 export interface CodeMutantsTask {
   readonly kind: 'code-mutants';
   readonly name: string;
   readonly model: Model;
   readonly mutants: readonly Mutant[];
-  /** Each is told with the conjunct that it breaks: that costs a compilation of the spec. */
+  /**
+   * In the long tier, each mutant is reported with the conjunct that it violates, which requires
+   * compiling the spec.
+   */
   readonly isLong: boolean;
 }
 
@@ -63,7 +69,9 @@ export interface ProofTask {
   readonly mutants: readonly MutantRow[];
 }
 
-/** The checks themselves, shown something wrong. */
+/**
+ * Runs the negative controls: inputs that are known to be wrong, which the checkers must reject.
+ */
 interface KnownBadTask {
   readonly kind: 'known-bad';
   readonly name: string;
@@ -78,7 +86,7 @@ export type Task =
   | ProofTask
   | KnownBadTask;
 
-/** The spec directory that a task checks. The known-bad cases belong to none. */
+/** The spec directory that a task checks. The negative controls belong to none. */
 export function directoryOf(task: Task): string | undefined {
   if (task.kind === 'known-bad') return undefined;
   if (task.kind === 'combinations') return task.entry.room;
@@ -93,12 +101,13 @@ export interface TaskResult {
   readonly harnesses?: readonly HarnessReport[];
   readonly proofs?: readonly VerifiedProof[];
   readonly mutants: readonly MutantReport[];
+  /** The negative controls that the task ran. */
   readonly knownBad: readonly NegativeControl[];
   readonly skipped: readonly { readonly what: string; readonly reason: string }[];
   readonly errors: readonly TaskError[];
-  /** For the report: graphs, counterexamples, timelines. */
+  /** Attachments for the report: graphs, counterexamples and timelines. */
   readonly pictures: VerifyPictures;
-  /** One line for the progress. */
+  /** A one-line summary for the progress display. */
   readonly line: string;
 }
 
@@ -142,7 +151,7 @@ export function emptyReport({
   };
 }
 
-/** The result of a task whose model did not pass. */
+/** Returns the result for code mutants that cannot be checked, because their model did not pass. */
 export function unjudged(task: CodeMutantsTask, report: ModelReport | undefined): TaskResult {
   const mutants = notJudged(task.mutants, report?.verdict ?? 'not run');
   const skipped = mutants

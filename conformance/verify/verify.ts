@@ -1,6 +1,8 @@
 /**
- * `verify`: checks every model of the config with TLC, replays it on the code, and tests the checks
- * themselves. Invariant: however the run ends, it leaves no JVM and no temporary directory behind.
+ * Implements `verify`, which checks every model in the config with TLC, replays it on the code, and
+ * tests the checks themselves.
+ *
+ * Invariant: However the run ends, it leaves no JVM and no temporary directory behind.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -99,7 +101,10 @@ function titlesOf({ root, config }: LoadedConfig): ReadonlyMap<string, string> {
   return titles;
 }
 
-/** In the project's order, whichever task ended first. */
+/**
+ * Merges the tasks' report attachments in the project's order, regardless of which task finished
+ * first.
+ */
 function picturesOf(answers: readonly TaskResult[], project: Project): VerifyPictures {
   const names = [...project.models, ...project.proofs].map(({ name }) => name);
   const place = ({ models, proofs }: TaskResult): number =>
@@ -116,7 +121,10 @@ function jarOption({ jar, signal }: VerifyOptions): JarOptions {
   return jar === undefined ? { signal } : { jar };
 }
 
-/** Without Java, recorded graphs are replayed. A Java that is too old is an error. */
+/**
+ * Returns undefined if Java is missing, in which case recorded graphs are replayed. A Java that is
+ * too old is an error.
+ */
 async function javaIfAny(): Promise<Java | undefined> {
   try {
     return await findJava();
@@ -208,7 +216,10 @@ function unjudgedAnswer(task: Task, answers: readonly TaskResult[]): TaskResult 
   return report?.verdict === 'ok' ? undefined : unjudged(task, report);
 }
 
-/** A task's counterexamples. Those that fail the run get the origin that the explorer needs. */
+/**
+ * Returns a task's counterexamples. Those that fail the run get an `origin`, which the explorer
+ * needs to open them.
+ */
 function counterexamplesOf(answer: TaskResult, project: Project): readonly ShownBehaviour[] {
   const { libraries: libraryPaths, root, seed } = project;
   const [proof] = answer.proofs ?? [];

@@ -1,4 +1,7 @@
-/** One worker thread of the main job: runs the tasks it is given until it is told to end. */
+/**
+ * The entry point of a `verify` worker thread, which runs the tasks that it receives until the pool
+ * closes.
+ */
 import { workerData } from 'node:worker_threads';
 import type { RunContext } from '../model/runContext.ts';
 import { answering } from '../model/workerJob.ts';
