@@ -7,7 +7,7 @@ import { theme } from './theme.ts';
 export interface PageParts {
   readonly title: string;
   readonly styles: readonly string[];
-  /** Run in order, after the body. */
+  /** Scripts that run in order, after the body. */
   readonly scripts: readonly string[];
   /** Values for `readPageData`, by id. */
   readonly data?: Readonly<Record<string, unknown>>;
@@ -16,7 +16,9 @@ export interface PageParts {
   readonly policy?: readonly string[];
 }
 
-/** Rewrites what the HTML parser would interpret or normalize inside a script's literals. */
+/**
+ * Escapes the sequences that the HTML parser would interpret or normalize inside an inline script.
+ */
 function inlined(script: string): string {
   return script
     .replace(/<(?=\/script|!--)/gi, '\\x3c')

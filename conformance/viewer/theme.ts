@@ -1,4 +1,4 @@
-/** Colours, type and controls shared by all pages, in light and dark. */
+/** The colours, typography and control styles that all pages share, in light and dark mode. */
 export const theme = `
 :root{color-scheme:light dark;--paper:#fff;--raised:#f6f7f9;--ink:#16191d;--muted:#5c636d;--line:#dfe3e8;
 --accent:#2f57d0;--accent-soft:#e9eefc;--good:#1b7037;--good-soft:#e1f3e6;--bad:#b42318;--bad-soft:#fdebe9;

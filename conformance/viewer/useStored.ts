@@ -23,7 +23,7 @@ export function useStored<T extends object>(
     try {
       localStorage.setItem(key, JSON.stringify(next));
     } catch {
-      // Where storage is blocked or full, the settings last until the page closes.
+      // If storage is blocked or full, the settings last only until the page closes.
     }
   };
   return [{ ...defaults, ...own }, update];

@@ -1,4 +1,7 @@
-/** A test of a suite failed: the text is all that is to be read, so there is no stack. */
+/**
+ * The failure of a conformance test. It has no stack trace, because the message contains everything
+ * relevant.
+ */
 export class ConformanceError extends Error {
   override readonly name = 'ConformanceError';
 

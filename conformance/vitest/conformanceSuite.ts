@@ -1,6 +1,9 @@
 /**
- * A Vitest suite for a binding: the model's own check, its traces and its replay. No suite is empty.
- * If the model cannot be explored, one test says why: skipped without Java, and failed otherwise.
+ * Registers a Vitest suite for a binding, which checks the model itself, runs trace files and
+ * replays the model on the code.
+ *
+ * A suite is never empty. If the model cannot be explored, a single test gives the reason. That
+ * test is skipped if Java is missing, and fails otherwise.
  */
 import { dirname, relative } from 'node:path';
 import { describe, it } from 'vitest';
@@ -94,7 +97,10 @@ export function conformanceSuite<S>(
   });
 }
 
-/** Only planned tours have their histories checked. */
+/**
+ * Histories are checked only on planned tours, so the `histories` option fails or warns in other
+ * modes.
+ */
 function reportUncheckedHistories(
   binding: CodeBinding,
   { histories, mode = 'edges' }: SuiteOptions,
@@ -105,7 +111,7 @@ function reportUncheckedHistories(
   const { refines, hasImmutableStates } = capabilitiesOf(binding);
   if (mode === 'walk' || mode === 'guided' || refines)
     failing('client histories are linearizable', error);
-  // Released versions accepted this combination.
+  // Released versions accepted this combination, so it gives only a warning.
   else if (mode === 'edges' && hasImmutableStates)
     process.stderr.write("warning: `histories` is ignored without mode 'tours'\n");
 }
@@ -122,7 +128,10 @@ function traceTests(given: readonly string[], check: TraceCheck): void {
   }
 }
 
-/** Types that were generated from an older spec hold the binding to what the spec no longer is. */
+/**
+ * Registers a staleness test for each generated types file. Stale types would check the binding
+ * against an outdated spec.
+ */
 async function typesTests({ root, module }: SpecFiles): Promise<void> {
   for (const path of await typesOfSpec(root, module)) {
     it(`${relative(root, path)} is up to date with the spec`, async () => {

@@ -1,4 +1,6 @@
-/** Linearizability in tests: the choice of a model, and the message of a failure. */
+/**
+ * Helpers for linearizability checks in tests, which resolve a model by name and format a failure.
+ */
 import type { HistoryResult } from '../history/linearizability.ts';
 import type { Model } from '../history/model.ts';
 import { modelNamed, modelNames } from '../history/models/models.ts';

@@ -1,6 +1,7 @@
 /**
- * Matchers for single expectations. A failure's message gives the step, what was allowed and what
- * differs, never a diff of objects. A check that could not be made fails, also under `.not`.
+ * Custom Vitest matchers. A failure message gives the step, the steps that were allowed and the
+ * differences, rather than a diff of objects. A check that cannot be performed fails, even under
+ * `.not`.
  */
 import { expect, type MatcherState } from 'vitest';
 import type { AnyBinding, AnyRunningBinding } from '../binding/loadBinding.ts';
@@ -33,7 +34,10 @@ interface Answer {
 
 type Any = AnyBinding | AnyRunningBinding;
 
-/** A matcher runs inside the user's test, whose timeout is five seconds unless they raise it. */
+/**
+ * The time budget for random walks. A matcher runs inside the user's test, whose default timeout is
+ * five seconds.
+ */
 const matcherWalksMs = 3_000;
 const matcherMsDefault = 120_000;
 
@@ -53,7 +57,8 @@ async function toConform(
   if (graph === undefined)
     throw new ConformanceError(facts.message ?? `TLC reports ${facts.verdict} for ${name}`);
   const settings = suiteSettings({ binding, options, timeoutMs: matcherWalksMs });
-  // A test without a time limit has 0. Under `.not`, the failure is not shown and needs no guard.
+  // A timeout of 0 means no limit. Under `.not`, the failure is not shown, so the spec is not
+  // needed to find its false guard.
   const timeoutMs = this.task?.timeout === 0 ? Infinity : (this.task?.timeout ?? matcherMsDefault);
   const suite = { binding, timeoutMs, files: this.isNot ? undefined : files };
   const run = await replayHere({ graph, facts }, suite, { settings });
@@ -140,11 +145,15 @@ function atEnd({ task }: MatcherState, check: () => void): void {
       if (task.result?.state === 'pass') check();
     });
   } catch {
-    // The matcher was called inside such a hook, where Vitest accepts no further ones.
+    // The matcher was called inside an `onTestFinished` hook, where Vitest does not accept further
+    // hooks.
   }
 }
 
-/** Fails a test that ends before its asynchronous matcher does. Without `await`, anything would pass. */
+/**
+ * Wraps an asynchronous matcher so that a test fails if it ends before the matcher does. Otherwise,
+ * a missing `await` would make anything pass.
+ */
 export function awaited<A extends unknown[], R>(
   name: string,
   matcher: (this: MatcherState, ...args: A) => Promise<R>,

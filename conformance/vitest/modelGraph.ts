@@ -1,7 +1,10 @@
 /**
- * The state graph that a binding is held to in a test: from TLC, from the cache of earlier runs, or
- * from a recording where there is no Java. What must hold: a model that TLC refuses is never replayed,
- * and where nothing could be explored the reason is said.
+ * Provides the state graph that a test checks a binding against. The graph comes from the model
+ * checker, from the cache of an earlier run or, without Java, from a recording.
+ *
+ * Invariants:
+ * - A model that fails its own check is never replayed.
+ * - If the model could not be explored, the result gives the reason.
  */
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -16,22 +19,26 @@ import { configNames } from '../sources/configNames.ts';
 import { ConformanceError } from './conformanceError.ts';
 
 export interface ModelGraph {
-  /** The cfg's stem. */
+  /** The cfg's file name without its extension. */
   readonly name: string;
   readonly files: SpecFiles;
-  /** What TLC said; absent where `missing` says why nobody could ask it. */
+  /**
+   * The result of the model check. If the check could not run, this is absent and `missing` gives
+   * the reason.
+   */
   readonly facts?: ModelCheckResult;
-  /** Only where TLC found nothing wrong. */
+  /** Present only if the model check passed. */
   readonly graph?: StateGraph;
   readonly missing?: string;
-  /** No TLC ran: this is the recorded graph. */
+  /** True if the graph was loaded from a recording, and TLC did not run. */
   readonly recorded: boolean;
+  /** The name of the model checker, for test titles. */
   readonly checker: string;
 }
 
 interface ModelOf {
   readonly binding: AnyBinding | AnyRunningBinding;
-  /** The test file: paths of the binding are relative to its project. */
+  /** The test file. The binding's paths are relative to the project that contains it. */
   readonly from: string;
   /** A cfg other than the binding's own, relative to the test file. */
   readonly model?: string;
@@ -39,7 +46,7 @@ interface ModelOf {
 
 const known = new Map<string, Promise<ModelGraph>>();
 
-/** Explored once for all suites of a test file; the next run takes it from the cache. */
+/** Explores a model once for all suites of a test file. Later runs load it from the cache. */
 export async function modelGraph({ binding, from, model }: ModelOf): Promise<ModelGraph> {
   const { files } = await boundModel(binding, {
     path: from,
@@ -65,7 +72,8 @@ async function checked(files: SpecFiles): Promise<ModelGraph> {
   for (const warning of explored.facts?.warnings ?? [])
     process.stderr.write(`warning: ${files.name}: ${warning}\n`);
   const { facts, missing, source, isStale } = explored;
-  // Whoever recorded a graph relies on it: to skip would end the checks unseen.
+  // A stale recorded graph is an error, because skipping would silently disable checks that the
+  // user relies on.
   if (isStale) throw new ConformanceError(`${files.name}: ${missing}`);
   const graph = await explored.graph();
   return {

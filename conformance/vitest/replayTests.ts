@@ -28,7 +28,7 @@ import { historyModelOf, historyText } from './histories.ts';
 
 export interface Suite {
   readonly binding: CodeBinding;
-  /** The spec, in which a false guard is looked up. */
+  /** The spec's files, which are used to find the false guard of a failure. */
   readonly files?: SpecFiles | undefined;
   readonly options: SuiteOptions;
   readonly timeoutMs: number;
@@ -41,11 +41,16 @@ const edgeFailuresMax = 1_000;
 const tourTestsMax = 100;
 const memoryMb = 2_048;
 
-/** Replay enforces the suite's limit itself. Vitest's must leave it time to say what blocked. */
+/**
+ * Returns the timeout for Vitest. Replay enforces the suite's limit itself, so Vitest's must be
+ * longer, to give replay time to report which call blocked.
+ */
 export const testTimeout = (timeoutMs: number): number =>
   timeoutBeyond({ budgetMs: 60_000 }, timeoutMs);
 
-/** A binding in a test is an object, which no worker could load, so it runs in this thread. */
+/**
+ * Runs a replay in this thread, because a test's binding is an object that a worker cannot load.
+ */
 export function replayHere(
   target: ReplayTarget,
   { binding, files, timeoutMs }: Omit<Suite, 'options'>,
@@ -65,7 +70,10 @@ export function suiteSettings({ binding, options, timeoutMs }: Suite): ReplaySet
   return replaySettings({ mode: selected, seed, steps, budgetMs, maxFailures: 1 });
 }
 
-/** The first failure of each cause, for the actions that fit. Empty if there is none. */
+/**
+ * Formats the first failure of each cause, for the actions that the filter accepts. Returns an
+ * empty string if there is none.
+ */
 export function failureText(
   { failures, counts }: ReplayRun,
   fits: (action: string | undefined) => boolean = () => true,
@@ -93,7 +101,9 @@ export function asTestError(error: unknown): ConformanceError {
 
 type Check = (run: ReplayRun, context: TestContext) => unknown;
 
-/** Returns a function that registers tests of one run, which the first of them performs. */
+/**
+ * Returns a function that registers tests that share one replay. The first test to run starts it.
+ */
 function testsOf(
   start: (context: TestContext) => Promise<ReplayRun>,
   timeoutMs: number,
@@ -159,7 +169,10 @@ function edgeTests(target: OnGraph, suite: Suite, settings: ReplaySettings): voi
   }
 }
 
-/** Each test runs one part of the replay, and the last two judge the whole. */
+/**
+ * Registers one test for each part of the replay, and two final tests that check the combined
+ * result.
+ */
 function strategyTests(target: OnGraph, suite: Suite, settings: ReplaySettings): void {
   const { graph } = target;
   const { binding, options, timeoutMs } = suite;
@@ -186,7 +199,8 @@ function strategyTests(target: OnGraph, suite: Suite, settings: ReplaySettings):
       for (const events of histories) assertLinearizable(events, options);
       return run;
     };
-    // A name filter may leave out this test, on which the last two build.
+    // The two final tests depend on this part, so they run it themselves if a name filter skips its
+    // test.
     parts.push((context) => (result ??= check(context)));
     const body = async (context: TestContext): Promise<void> => {
       const { skipped, warning, paths, diverged } = await (result = check(context));
@@ -199,7 +213,8 @@ function strategyTests(target: OnGraph, suite: Suite, settings: ReplaySettings):
   };
   const chosen = strategiesFor(binding, settings).filter((s) => s.appliesTo?.(binding) !== false);
   const { refines, hasImmutableStates } = capabilitiesOf(binding);
-  // Refining code leaves planned tours, so its tours cannot be listed in advance.
+  // Code that only refines the spec can deviate from planned tours, so its tours cannot be listed
+  // in advance.
   const isPlanned = chosen.includes(tourStrategy) && !refines;
   const offered = new Uint8Array(graph.nodeCount);
   for (const strategy of chosen) {
@@ -245,7 +260,9 @@ function assertLinearizable(events: readonly HistoryEvent[], { histories }: Suit
 const titleStepsMax = 3;
 const titleStepLengthMax = 40;
 
-/** One group per test, with a title such as `tour 2: Prepare("rm1") → Abort → … (30 steps)`. */
+/**
+ * Groups the tours into tests, with titles such as `tour 2: Prepare("rm1") → Abort → … (30 steps)`.
+ */
 function tourGroups(graph: StateGraph, tours: readonly Path[]): { title: string; paths: Path[] }[] {
   const size = Math.ceil(tours.length / tourTestsMax) || 1;
   return Array.from({ length: Math.ceil(tours.length / size) }, (_, i) => {

@@ -84,7 +84,10 @@ export interface TraceCheck {
 
 const memoryMb = 1024;
 
-/** The given files, and those in the given directories. A directory without a trace is an error. */
+/**
+ * Lists the given trace files, and the trace files in the given directories. A directory without
+ * any is an error.
+ */
 export function traceFilesOf(given: readonly string[], from: string): string[] {
   return given.flatMap((name) => {
     const path = resolve(dirname(from), name);

@@ -1,13 +1,14 @@
 /**
- * A plugin of Vite, so that vitest in watch mode runs again what a changed spec or cfg concerns: the
- * module that names them in a binding is made to depend on them. Nothing is added to what it does.
+ * A Vite plugin that makes Vitest's watch mode rerun the tests affected by a changed spec or cfg.
+ * It adds imports of those files to each module that names them in a binding, which does not change
+ * the module's behaviour.
  */
 import { existsSync } from 'node:fs';
 import { dirname, extname, resolve } from 'node:path';
 import { projectRoot } from '../model/specFiles.ts';
 import { specClosure } from '../sources/specClosure.ts';
 
-/** As much of Vite's plugins as this one is. */
+/** The subset of Vite's plugin interface that this plugin implements. */
 interface SpecFilesPlugin {
   readonly name: string;
   transform(code: string, id: string): { readonly code: string; readonly map: null } | undefined;
@@ -25,14 +26,17 @@ export function bisimPlugin(): SpecFilesPlugin {
       if (path.includes('/node_modules/') || !binds.test(code)) return undefined;
       const files = filesNamed(code, path);
       if (files.length === 0) return undefined;
-      // At the end: no line of the module moves, so its map stays as it is.
+      // The imports are appended, so that no line moves and the source map stays valid.
       const imports = files.map((file) => `import ${JSON.stringify(`${file}?raw`)};`);
       return { code: `${code}\n${imports.join('\n')}\n`, map: null };
     },
   };
 }
 
-/** The specs and cfgs that stand in the code, with the modules that those are made of. */
+/**
+ * Lists the specs and cfgs that the code names in string literals, and the modules that they depend
+ * on.
+ */
 function filesNamed(code: string, path: string): string[] {
   const folder = dirname(path);
   const root = projectRoot(folder);
@@ -47,7 +51,10 @@ function filesNamed(code: string, path: string): string[] {
   return [...files].sort();
 }
 
-/** Of a cfg: the module of its name, where there is one. */
+/**
+ * Lists a spec and the modules that it imports. For a cfg, the spec is the module of the same name,
+ * if it exists.
+ */
 function modulesOf(file: string): readonly string[] {
   const module = extname(file) === '.cfg' ? file.replace(/\.cfg$/, '.tla') : file;
   return existsSync(module) ? specClosure(module, []).files : [];

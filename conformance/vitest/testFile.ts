@@ -1,4 +1,4 @@
-/** The test file that is being run: relative paths of a suite start there. */
+/** Returns the path of the current test file, against which a suite resolves relative paths. */
 import { expect } from 'vitest';
 import { UsageError } from '../sources/usageError.ts';
 

@@ -1,4 +1,7 @@
-/** The matcher `toBeBehaviorOf`, which takes steps in memory, a `Trace`, or a trace file (ITF, NDJSON). */
+/**
+ * Implements the `toBeBehaviorOf` matcher, which accepts an array of steps, a `Trace`, or a trace
+ * file (ITF or NDJSON).
+ */
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { readItf } from '../graph/traces/itf.ts';
@@ -34,7 +37,8 @@ export async function traceFailure(
   if (verdict === 'accepted') return undefined;
   if (verdict === 'unknown')
     throw new ConformanceError('too many paths fit the trace: give more arguments or variables');
-  // A graph has no guards. With Java, the spec itself can say which one is false.
+  // A state graph has no guards. If Java is available, evaluating the spec shows which guard is
+  // false.
   const [bySpec] = await diagnoseRuns(bound, [
     { ...run, events: run.events.slice(0, matched + 1) },
   ]);
@@ -48,7 +52,10 @@ export async function traceFailure(
   ].join('\n');
 }
 
-/** A name that the spec lacks, or what is no value, would make any trace fail, also under `.not`. */
+/**
+ * Describes an unknown name or invalid value in a step. Either would make any trace fail, and so
+ * would wrongly pass under `.not`.
+ */
 function unknownIn(
   { action, args = {}, state = {} }: SeenStep,
   system: GraphSystem,
@@ -104,7 +111,10 @@ const isByName = (value: unknown): value is Readonly<Record<string, unknown>> =>
 const constrainsAnything = ({ action, state = {} }: SeenStep): boolean =>
   action !== undefined || Object.keys(state).length > 0;
 
-/** A step may have fields of its own, but ignoring these near misses would let it fit any model. */
+/**
+ * Likely misspellings of a step's fields. A step may have extra fields, but ignoring these would
+ * let it match any model.
+ */
 const meantBy = { changed: 'state', changes: 'state', arguments: 'args' };
 
 function whyNoStep(step: unknown): string | undefined {
