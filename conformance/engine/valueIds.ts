@@ -1,4 +1,5 @@
-// Converts between the engine's values and those of a ValueTable, which graphs and views of code use.
+// Converts between the engine's values and the ids of a ValueTable, which state graphs and bindings
+// use.
 
 import type { ValueId, ValueTable } from '../value/table.ts';
 import { modelValue } from '../value/value.ts';
@@ -7,10 +8,15 @@ import { asFunction } from './value/functions.ts';
 import { elements } from './value/sets.ts';
 import { Atom, FcnLike, type Composite, type Value } from './value/value.ts';
 
-/** A value remembers its ID, so a successor state costs only as much as the step changed. */
+/**
+ * Each value caches its id, so converting a successor state costs only as much as the step changed.
+ */
 export class ValueIds {
   readonly #table: ValueTable;
-  /** Not the table itself, which constants of the program would then keep alive. */
+  /**
+   * Identifies this converter in a value's `owner`. Using the table itself would let the program's
+   * constants keep it alive.
+   */
   readonly #mark = {};
   readonly #values = new Map<ValueId, Value>();
 

@@ -1,6 +1,6 @@
-// Sets of variables as the bits of an integer.
+// Represents sets of state variables as bit masks.
 
-/** All variables beyond the first so many share the last bit. */
+/** All variables from this index on share one bit. */
 const lastBit = 30;
 
 export const variableBit = (index: number | undefined): number =>

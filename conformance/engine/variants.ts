@@ -1,6 +1,8 @@
-// Parses many edits of one spec in one run of SANY. Each changed definition is added after its original
-// under another name, and replaces it in that variant. The program of a variant equals that of the
-// edited files, or the variant is refused: an edit must stay within one definition.
+// Parses many edits (variants) of one spec in a single run of SANY. Each changed definition is
+// inserted after its original under a new name, and replaces the original in that variant.
+//
+// Invariant: the program of a variant is equivalent to that of the edited files, or else the
+// variant is rejected. An edit must therefore stay within one definition.
 
 import { basename } from 'node:path';
 import { loadSyntax, type SpecSource } from '../spec/loadSpec.ts';
@@ -13,10 +15,13 @@ import type { Instead } from './term.ts';
 
 export interface Piece {
   readonly name: string;
-  /** Where the definition begins in its line, and where it ends in the text as it was. */
+  /**
+   * The column at which the definition starts. `end` is the offset at which it ends in the original
+   * text.
+   */
   readonly column: number;
   readonly end: number;
-  /** Its changed text, which begins with its name. */
+  /** The edited text of the definition, starting with its name. */
   readonly text: string;
 }
 
@@ -26,7 +31,7 @@ interface Range {
   readonly end: number;
 }
 
-/** Definitions that stand in no other, in the order of the text. */
+/** Returns the ranges of the module's top-level definitions, in source order. */
 function outermost(syntax: SpecSyntax, module: string, text: string): readonly Range[] {
   const starts = [0];
   for (let at = text.indexOf('\n'); at >= 0; at = text.indexOf('\n', at + 1)) starts.push(at + 1);
@@ -47,7 +52,7 @@ function outermost(syntax: SpecSyntax, module: string, text: string): readonly R
   });
 }
 
-/** Undefined: the edit changes something else, or more than one definition. */
+/** Returns the definition that an edit changes, or undefined unless it lies within exactly one. */
 function changedPiece(
   syntax: SpecSyntax,
   module: string,
@@ -63,7 +68,7 @@ function changedPiece(
   const ranges = outermost(syntax, module, before);
   const found = ranges.findLast((each) => each.start <= start);
   if (found === undefined || !before.startsWith(found.name, found.start)) return undefined;
-  // Blanks behind it may go with its last line.
+  // The edit may include whitespace after the definition.
   if (start > found.end || before.slice(found.end, end).trim() !== '') return undefined;
   const until = Math.max(end, found.end) + after.length - before.length;
   const text = after.slice(found.start, until);
@@ -73,7 +78,7 @@ function changedPiece(
 }
 
 export interface Variant {
-  /** Path of the module that is changed. */
+  /** The path of the edited module. */
   readonly file: string;
   readonly before: string;
   readonly after: string;
@@ -81,14 +86,17 @@ export interface Variant {
 
 export interface ReadVariant {
   readonly read: ReadProgram;
-  /** The tree of all variants together. */
+  /** The syntax tree that contains all variants of the batch. */
   readonly syntax: SpecSyntax;
 }
 
 const prefix = 'BisimVariant';
-/** SANY names one mistake a run: of more variants that it refuses none is taken. */
+/**
+ * SANY reports one error per run. If it rejects more variants than this, the whole batch is
+ * rejected.
+ */
 const refusedMax = 3;
-/** So many are read in one run. */
+/** The number of variants that are parsed in one run. */
 const togetherMax = 48;
 
 const nameOf = (index: number, name: string): string => `${prefix}${index}_${name}`;
@@ -99,14 +107,14 @@ interface Placed extends Piece {
   readonly index: number;
 }
 
-/** The module with each piece behind the definition that it changes. */
+/** Returns the module's text with each edited definition inserted after its original. */
 function together(text: string, pieces: readonly Placed[]): string {
   const parts: string[] = [];
   let at = 0;
   for (const piece of [...pieces].sort((a, b) => a.end - b.end)) {
     const { name, column, end, text: changed, index } = piece;
     parts.push(text.slice(at, end), '\n', nameOf(index, name), '\n');
-    // Columns matter in TLA+: what follows the name stays where it stood.
+    // Columns matter in TLA+, so the text after the name keeps its column.
     parts.push(' '.repeat(column + name.length), changed.slice(name.length), '\n');
     parts.push(' '.repeat(end - (text.lastIndexOf('\n', end - 1) + 1)));
     at = end;
@@ -122,7 +130,10 @@ function modulesOf(pieces: readonly Placed[]): SpecSource['modules'] {
   });
 }
 
-/** Definitions by the number of the variant that changes them, and by the ids for which they stand in. */
+/**
+ * Returns the edited definitions by variant number, and then by the id of the definition that they
+ * replace.
+ */
 function standIns(syntax: SpecSyntax): ReadonlyMap<number, Instead> {
   const found = new Map<number, Map<string, Definition>>();
   const all = [...syntax.definitions].filter(({ kind }) => kind === 'operator');
@@ -130,7 +141,7 @@ function standIns(syntax: SpecSyntax): ReadonlyMap<number, Instead> {
   for (const each of all) {
     const [, instance = '', index, name] = own.exec(each.name) ?? [];
     if (index === undefined) continue;
-    // The last one before it: a LET elsewhere may use the name too.
+    // Takes the nearest preceding definition, because a LET elsewhere may use the same name.
     const [original] = all
       .filter(
         ({ name: other, span }) =>
@@ -202,7 +213,10 @@ export class Variants {
     this.#variants = variants;
   }
 
-  /** Throws `UnsupportedError` for a variant that SANY refuses, and for one that changes more than a definition. */
+  /**
+   * Throws `UnsupportedError` if SANY rejects the variant, or if its edit is not within one
+   * definition.
+   */
   async program(index: number, cfgText: string): Promise<Program> {
     return (await this.read(index, cfgText)).read.program;
   }
@@ -217,7 +231,7 @@ export class Variants {
   }
 }
 
-/** All but the one that SANY has an error in; none where it does not say which. */
+/** Drops the edit in which SANY found an error, or all edits if the error does not identify one. */
 function without(
   pieces: readonly Placed[],
   modules: SpecSource['modules'],

@@ -1,4 +1,4 @@
-// A spec under a cfg as the text of a JavaScript module.
+// Compiles a spec and its cfg to the source text of a JavaScript program.
 
 import { type Requirement, furtherRestriction } from '../spec/requirements.ts';
 import { actionSteps, builtin, type Action, type ActionSteps } from './actionSteps.ts';
@@ -27,7 +27,7 @@ import type { Value } from './value/value.ts';
 import { variableBit } from './variableBit.ts';
 import type { PropertyKind, CompiledCode, Leaf, CompiledSpec } from './program.ts';
 
-/** The definition that `Name <- [Module] Other` overrides, and its copies in instances. */
+/** Returns the definition that `Name <- [Module] Other` overrides, and its copies in instances. */
 function definedIn(reader: TermReader, module: string, name: string): readonly Definition[] {
   const found = [...reader.syntax.definitions].filter(
     (each) =>
@@ -35,7 +35,7 @@ function definedIn(reader: TermReader, module: string, name: string): readonly D
       each.name.split('!').at(-1) === name &&
       reader.operator(each).module === module,
   );
-  // Several: a LET of that module uses the name too.
+  // There are several if a LET in that module uses the same name.
   if (found.filter(({ span }) => span.module === module).length === 1) return found;
   throw new UnsupportedError(`the cfg's override of ${name} in module ${module}`);
 }
@@ -48,9 +48,9 @@ export function declaredIn(reader: TermReader, syntax: SpecSyntax, cfg: Cfg) {
   const operators = new Map<string, Operator>();
   const moduleOverrides = new Set<string>();
   for (const { name, kind, value, at, module } of cfg.constants) {
-    if (at !== undefined) throw new UnsupportedError(`the cfg's ${name} for one case`);
+    if (at !== undefined) throw new UnsupportedError(`the cfg's override of ${name} for particular arguments`);
     const by = kind === '<-' ? reader.named(value) : undefined;
-    // TLC ignores what the spec does not declare.
+    // TLC ignores a name that the spec does not declare.
     const targets =
       module === undefined ? [syntax.named(name) ?? []].flat() : definedIn(reader, module, name);
     for (const { id } of targets) {
@@ -87,7 +87,7 @@ export class Writer {
     return instances.reduce((inside, each) => this.c.given(each, inside), scope);
   }
 
-  /** A function that returns an expression. */
+  /** Defines a function that returns an expression. */
   returning(name: string, expression: () => string, params: readonly string[] = []): string {
     const { code } = this.c;
     code.functionNamed(name, params, () => code.add(`return ${expression()};`));
@@ -100,7 +100,9 @@ export class Writer {
     );
   }
 
-  /** The value of a VIEW or a SYMMETRY in the next state, if the cfg has one. */
+  /**
+   * Defines a function for the value of a VIEW or a SYMMETRY in the next state, if the cfg has one.
+   */
   value(name: string, claim: Property | undefined): void {
     this.returning(name, () =>
       claim ? this.c.value(claim.term, { ...outermost, isNext: true }) : '',
@@ -142,7 +144,7 @@ export class Writer {
     return 'temporal';
   }
 
-  /** One function for each action, which takes a filter for each argument. */
+  /** Defines one function per action, which takes a filter for each argument. */
   actions(
     all: readonly ActionSteps[],
     guards?: Guards,
@@ -164,17 +166,20 @@ export class Writer {
     });
   }
 
-  /** Finds the action of Next that allows a given step, or how far each action gets. */
+  /**
+   * Defines a function that finds the action of Next that allows a given step. With `isReason`, it
+   * instead reports how far each action gets.
+   */
   judge(name: string, next: Part | undefined, isReason: boolean): readonly Leaf[] {
     const { c } = this;
-    const judge = new StepCheckCompiler(c);
-    c.code.functionNamed(name, [isReason ? 'short' : 'only'], () => {
+    const stepCheck = new StepCheckCompiler(c);
+    c.code.functionNamed(name, [isReason ? 'report' : 'only'], () => {
       if (next === undefined) return;
       const scope = this.#within(next, outermost);
-      if (isReason) judge.refusing(next.term, scope);
-      else judge.allowing(next.term, scope);
+      if (isReason) stepCheck.writeExplanation(next.term, scope);
+      else stepCheck.writeMatch(next.term, scope);
     });
-    return judge.leaves;
+    return stepCheck.leaves;
   }
 
   finish(exported: readonly string[]): CompiledCode {
@@ -188,24 +193,26 @@ export class Writer {
       `const { ${Object.keys(runtime).join(', ')} } = runtime;`,
       ...c.literals.map((_, i) => `const k${i} = literals[${i}];`),
       ...c.objects.map((_, i) => `const d${i} = objects[${i}];`),
-      // `var`, because every use of a `let` would check that it is initialized.
+      // s0, s1, … hold the current state, and n0, n1, … the next. They use `var`, because every use
+      // of a `let` would check that it is initialized.
       `var ${list('s')}, ${list('n')}, onFound;`,
-      `function found() { ${assign((i) => `if (n${i} === undefined) lacks(${i}); next[${i}] = n${i};`)} onFound(); }`,
+      `function found() { ${assign((i) => `if (n${i} === undefined) throwUnassigned(${i}); next[${i}] = n${i};`)} onFound(); }`,
       `function set(now) { touched = -1; ${assign((i) => `s${i} = now[${i}]; n${i} = undefined;`)} }`,
-      `function leave(isNext) { touched = -1; const all = [${list('s')}, ${list('n')}]; if (isNext) { ${assign((i) => `s${i} = n${i};`)} } ${assign((i) => `n${i} = undefined;`)} return all; }`,
-      `function comeBack(all) { [${list('s')}, ${list('n')}] = all; }`,
-      // For a given step: the variables that may have changed, and those that have for certain.
-      'var touched = -1, moved = 0; const places = new Moved();',
-      `function touch(bit, old, value) { touched |= bit; if (differ(old, value)) { moved |= bit; places.add(bit, old, value); } }`,
-      `function setStep(now, next) { tried = 0; touched = 0; moved = 0; places.clear(); let s, n; ${assign((i) => `s${i} = s = now[${i}]; n${i} = n = next[${i}]; if (s !== n) touch(${variableBit(i)}, s, n);`)} }`,
+      `function saveState(isNext) { touched = -1; const all = [${list('s')}, ${list('n')}]; if (isNext) { ${assign((i) => `s${i} = n${i};`)} } ${assign((i) => `n${i} = undefined;`)} return all; }`,
+      `function restoreState(all) { [${list('s')}, ${list('n')}] = all; }`,
+      // For a given step, `touched` has the bits of the variables that may have changed, and
+      // `moved` of those that certainly have.
+      'var touched = -1, moved = 0; const changedKeys = new Moved();',
+      `function touch(bit, old, value) { touched |= bit; if (hashesDiffer(old, value)) { moved |= bit; changedKeys.add(bit, old, value); } }`,
+      `function setStep(now, next) { tried = 0; touched = 0; moved = 0; changedKeys.clear(); let s, n; ${assign((i) => `s${i} = s = now[${i}]; n${i} = n = next[${i}]; if (s !== n) touch(${variableBit(i)}, s, n);`)} }`,
       'var tried = 0; function lastTried() { return tried; }',
       'function listen(to) { onFound = to; }',
       `function assign(all) { ${assign((i) => `n${i} = all[${i}];`)} } function assigned() { return [${list('n')}]; }`,
       'var listener; function setListener(to) { listener = to; }',
       'var onGuard = (number, holds) => holds; function watch(to) { onGuard = to; }',
-      'let near = -1; let failed = -1;',
-      'function noted(place, find) { try { return find(); } catch (error) { if (failed < 0) failed = place; throw error; } }',
-      'function place() { return failed < 0 ? near : failed; }',
+      'let lastPosition = -1; let failedPosition = -1;',
+      'function trackPosition(place, find) { try { return find(); } catch (error) { if (failedPosition < 0) failedPosition = place; throw error; } }',
+      'function place() { return failedPosition < 0 ? lastPosition : failedPosition; }',
       c.code.text,
       `return { set, setStep, assign, listen, setListener, watch, place, lastTried, ${exported.join(', ')} };`,
     ].join('\n');
@@ -223,7 +230,7 @@ function compilerFor(syntax: SpecSyntax, declared: Declared): Compiler {
   return c;
 }
 
-/** What it takes to compile any part of a spec under a cfg. */
+/** Creates the objects needed to compile any part of a spec under a cfg. */
 export function writerFor(syntax: SpecSyntax, cfg: Cfg, instead?: Instead) {
   const reader = new TermReader(syntax, instead);
   const { names: variables, declared } = declaredIn(reader, syntax, cfg);
@@ -231,7 +238,10 @@ export function writerFor(syntax: SpecSyntax, cfg: Cfg, instead?: Instead) {
   return { reader, variables, c, writer: new Writer(c, variables.length) };
 }
 
-/** Functions `constant0` and so on, for the values of constants and constant definitions. */
+/**
+ * Compiles functions `constant0`, `constant1` and so on, which return the values of constants and
+ * constant definitions.
+ */
 export function writeConstants(
   syntax: SpecSyntax,
   cfg: Cfg,
@@ -249,7 +259,10 @@ export function writeConstants(
   return writer.finish(exported);
 }
 
-/** A function `holds` of a `Lasso`: the conjunction of the cfg's properties. */
+/**
+ * Compiles a function `holds`, which evaluates the conjunction of the cfg's properties on a
+ * `Lasso`.
+ */
 export function writeProperties(syntax: SpecSyntax, cfg: Cfg) {
   const { reader, variables, c, writer } = writerFor(syntax, cfg);
   c.hasLasso = true;
@@ -267,7 +280,7 @@ export function writeProperties(syntax: SpecSyntax, cfg: Cfg) {
   return { ...writer.finish(['holds']), variables };
 }
 
-/** A function `alias`: the value of the cfg's ALIAS in a step. It needs a host. */
+/** Compiles a function `alias`, which evaluates the cfg's ALIAS on a step. It needs a host. */
 export function writeAlias(syntax: SpecSyntax, cfg: Cfg) {
   const { reader, variables, c, writer } = writerFor(syntax, cfg);
   const operator = reader.named(cfg.alias ?? '');
@@ -279,13 +292,16 @@ export function writeAlias(syntax: SpecSyntax, cfg: Cfg) {
 }
 
 export interface TermOptions {
-  /** Evaluate the term, or enumerate the states that it allows as an initial predicate or action. */
+  /**
+   * Whether to evaluate the term, or enumerate the states that it allows as an initial predicate or
+   * action.
+   */
   readonly mode: 'value' | 'init' | 'step';
-  /** The ids of its free parameters. */
+  /** The ids of the term's free parameters. */
   readonly params?: readonly string[];
 }
 
-/** A function `run` of one term. */
+/** Compiles one term to a function `run`. */
 export function writeTerm(
   syntax: SpecSyntax,
   declared: Declared,
@@ -304,17 +320,22 @@ export function writeTerm(
   return writer.finish(['run']);
 }
 
-/** State predicates are evaluated in the next state, since that is what a search has just found. */
+/**
+ * State predicates are evaluated in the next state, because that is where a search stores the state
+ * that it has just found.
+ */
 const ofNext: ReadonlySet<string> = new Set(['invariants', 'beginnings', 'constraints']);
 
 export interface WriteOptions {
   readonly isOracle: boolean;
   readonly hasHost: boolean;
+  /** The definitions that a variant of the spec replaces. */
   readonly instead: Instead | undefined;
+  /** Compiles the slower variant that tracks its source position, to locate errors. */
   readonly isNoting: boolean;
   /** The actions that `Program.act` runs. */
   readonly actions: readonly Action[] | undefined;
-  /** Leaves out Next as a whole, which an earlier program of the same model has. */
+  /** Omits the search of Next as a whole, because an earlier program of the same model has it. */
   readonly omitsNext?: boolean;
   readonly probes?: Instrumentation | undefined;
   readonly reportsGuards: boolean;

@@ -1,5 +1,7 @@
-// What can be said of a term before it has a value: which names it needs, whether it speaks of variables, and what is
-// evaluated whenever it is. Invariants: each answer errs to the side on which nothing is evaluated too early.
+// Static analysis of terms: which names a term uses, whether it reads state variables, and which
+// subterms are always evaluated with it.
+//
+// Invariant: every result is conservative, so that the compiler never evaluates a term too early.
 
 import type { Operator, Term } from '../term.ts';
 import { volatileBit } from '../variableBit.ts';
@@ -7,16 +9,16 @@ import type { Named, Scope } from './scope.ts';
 import { isComparison, isJavaOnly, isStandard, isVolatile } from './standard.ts';
 
 export interface Needs {
-  /** Ids of parameters that are bound outside. */
+  /** The ids of the free parameters, which are bound outside the term. */
   readonly free: ReadonlySet<string>;
   readonly readsState: boolean;
-  /** It speaks of the next state. */
+  /** Whether the term refers to the next state. */
   readonly primes: boolean;
-  /** Of the free ones: those whose next value it may ask for. */
+  /** The free parameters that the term may prime. */
   readonly primed: ReadonlySet<string>;
-  /** It applies an operator that it was given, which may speak of the next state too. */
+  /** Whether the term calls an operator parameter, which may refer to the next state too. */
   readonly applies: boolean;
-  /** A bit for each variable that it may speak of. */
+  /** A bit mask of the variables that the term may read. */
   readonly variables: number;
 }
 
@@ -48,15 +50,17 @@ const without = (needs: Needs, ids: readonly string[]): Needs =>
     ? { ...needs, free: new Set([...needs.free].filter((id) => !ids.includes(id))) }
     : needs;
 
-/** Their definitions say nothing, and their operators ask for all operands. */
+/**
+ * Modules whose definitions are placeholders, and whose operators evaluate all of their operands.
+ */
 const arithmetic = new Set(['Naturals', 'Integers']);
 
-/** They ask for the next value of their last operand. */
+/** Operators that prime their last operand. */
 const priming = new Set(["'", 'UNCHANGED', '$SquareAct', '$AngleAct']);
 
-/** They evaluate their operands in other states. */
+/** Operators that evaluate their operands in other states. */
 const temporal = new Set(['[]', '<>', '~>', '\\cdot']);
-/** They evaluate their first operand, and perhaps no other. */
+/** Short-circuiting operators: only the first operand is always evaluated. */
 const lazyAfterFirst = new Set(['$ConjList', '$DisjList', '\\land', '\\lor', '=>', '$Accepts']);
 const truths = new Set([
   'TRUE',
@@ -89,14 +93,20 @@ export class Analysis {
   readonly #surely = new Map<string, boolean>();
   readonly #isTruth = new Map<string, boolean>();
   readonly #reached = new WeakMap<Term, ReadonlySet<string>>();
-  /** Operators under way whose needs were taken for none: what was found by that is not kept. */
+  /**
+   * Operators still being analysed whose recursive calls were assumed to have no dependencies. No
+   * result is cached while this set is non-empty.
+   */
   readonly #guessed = new Set<string>();
   readonly #underWay = new Set<string>();
 
   constructor(
-    /** What a cfg puts in the place of a definition. */
+    /** Returns the operator with which the cfg overrides a definition, if any. */
     readonly standIn: (id: string) => Operator | undefined,
-    /** Of a variable of the root module; those of an INSTANCE are what it gives them. */
+    /**
+     * Returns the bit of a root module's variable. A variable of an INSTANCE has none: the
+     * substituted expression is analysed instead.
+     */
     readonly bitOf: (id: string) => number,
   ) {}
 
@@ -131,7 +141,7 @@ export class Analysis {
     return needs;
   }
 
-  /** Of an argument it may ask the next value, as `v' = v + 1` does. */
+  /** Whether the operator may prime one of its arguments, as `Bump(v) == v' = v + 1` does. */
   primesArguments(operator: Operator): boolean {
     this.needsOfOperator(operator);
     return this.#primesArguments.has(operator.id);
@@ -181,12 +191,12 @@ export class Analysis {
   #ofBuiltin(name: string, args: readonly Term[]): Needs {
     if (name === '$Except') {
       const [whole, ...pairs] = args;
-      // Of the new values alone @ is what stood there.
+      // EXCEPT binds @ only within the new values.
       const values = pairs.map((pair) => without(this.needs(pair), ['@']));
       return all([this.needs(whole!), ...values]);
     }
     const needs = all(this.#each(args));
-    // Its next state is another one than that around it.
+    // ENABLED has a next state of its own, in which it may prime any free parameter.
     if (name === 'ENABLED') return { ...needs, primed: needs.free };
     if (temporal.has(name)) return { ...needs, readsState: true, primes: true, primed: needs.free };
     if (!priming.has(name)) return needs;
@@ -198,13 +208,15 @@ export class Analysis {
     return terms.map((each) => this.needs(each));
   }
 
-  /** Whenever the term has a value, so has the parameter, or the operator without any, of this id. */
+  /**
+   * Whether evaluating the term always evaluates the parameter or nullary operator with this id.
+   */
   surely(term: Term, id: string): boolean {
     const any = (terms: readonly (Term | undefined)[]): boolean =>
       terms.some((each) => each !== undefined && this.surely(each, id));
     switch (term.kind) {
       case 'parameter':
-        // The operator that it stands for may ignore its arguments.
+        // The operator that is passed for this parameter may ignore its arguments.
         return term.id === id;
       case 'call':
         if (term.operator.id === id) return true;
@@ -222,14 +234,17 @@ export class Analysis {
     const { name, args } = term;
     const [first, second, third] = args;
     if (name === 'ENABLED' || temporal.has(name)) return false;
-    // The new value of an EXCEPT is not evaluated outside the domain.
+    // EXCEPT does not evaluate the new value if the key is outside the domain.
     if (name === '$Except') return any([first]);
     if (name === '$IfThenElse') return any([first]) || (any([second]) && any([third]));
     if (name === '$Case') return any([first?.kind === 'builtin' ? first.args[0] : undefined]);
     return lazyAfterFirst.has(name) ? any([first]) : any(args);
   }
 
-  /** The operator has no value where its argument has none. */
+  /**
+   * Whether the operator always evaluates this argument, so that the caller may evaluate it
+   * eagerly.
+   */
   isStrict(operator: Operator, index: number): boolean {
     const param = operator.params[index];
     if (param === undefined || param.arity > 0 || this.standIn(operator.id)) return false;
@@ -243,12 +258,12 @@ export class Analysis {
     return is;
   }
 
-  /** It calls itself, perhaps through others. */
+  /** Whether the operator calls itself, directly or indirectly. */
   isRecursive(operator: Operator): boolean {
     return this.reached(operator.body).has(operator.id);
   }
 
-  /** Ids of the operators that a term speaks of, some through others. */
+  /** Returns the ids of the operators that a term refers to, directly or indirectly. */
   reached(term: Term): ReadonlySet<string> {
     const known = this.#reached.get(term);
     if (known !== undefined) return known;
@@ -269,7 +284,7 @@ export class Analysis {
     return found;
   }
 
-  /** TRUE or FALSE, if anything. */
+  /** Whether the term is known to be a boolean whenever it has a value. */
   isTruth(term: Term): boolean {
     if (term.kind === 'builtin' || term.kind === 'binding') {
       if (term.name === '$IfThenElse')
@@ -292,11 +307,11 @@ export class Analysis {
 
 export interface Level {
   readonly readsState: boolean;
-  /** It speaks of the next state, or applies an operator that may. */
+  /** Whether the term refers to the next state, or calls an operator that may. */
   readonly mayPrime: boolean;
 }
 
-/** A name counts as what it stands for, so an argument that is passed on keeps its level. */
+/** Resolves each free name to its definition, so an argument that is passed on keeps its level. */
 export function levelOf(analysis: Analysis, needs: Needs, scope: Scope): Level {
   const named = [...needs.free].flatMap((id) => scope.names.get(id) ?? []);
   const levels = named.map((each) => levelOfName(analysis, each));
@@ -312,6 +327,9 @@ function levelOfName(analysis: Analysis, named: Named): Level {
   return { readsState: !named.isRigid, mayPrime: named.mayPrime === true };
 }
 
-/** The search may give it another value, or be told by it which values there are. */
+/**
+ * Whether the term depends on the next state, so that the search may change its value or assign
+ * variables from it.
+ */
 export const speaksOfNext = ({ readsState, mayPrime }: Level, { isNext }: Scope): boolean =>
   mayPrime || (isNext && readsState);

@@ -1,4 +1,5 @@
-// Operators that bind names: quantifiers, comprehensions, functions.
+// Compiles the operators that bind names: quantifiers, CHOOSE, set comprehensions and function
+// constructors.
 
 import { UnsupportedError } from '../refused.ts';
 import type { Binder, Parameter, Term } from '../term.ts';
@@ -17,9 +18,9 @@ const value = (js: string, { isNext }: Scope): Named => ({
   isRigid: true,
 });
 
-/** Names for the parts of a tuple. */
+/** Destructures the tuple `js`, and returns the scope in which its elements are bound. */
 function taken(c: Compiler, { params }: Pick<Binder, 'params'>, js: string, scope: Scope): Scope {
-  c.code.add(`const ${js}v = parts(${js}, ${params.length});`);
+  c.code.add(`const ${js}v = tupleElements(${js}, ${params.length});`);
   return withNames(
     scope,
     params.map(({ id }, i) => [id, value(`${js}v[${i}]`, scope)]),
@@ -28,7 +29,10 @@ function taken(c: Compiler, { params }: Pick<Binder, 'params'>, js: string, scop
 
 type Names = Pick<Binder, 'params' | 'isTuple'>;
 
-/** Names for an argument: the only one, or one for each part of the tuple that several are. */
+/**
+ * Binds the argument of a function. With several bound names, the argument is a tuple of their
+ * values.
+ */
 export function takenAll(c: Compiler, binders: readonly Names[], js: string, scope: Scope): Scope {
   const named = binders.flatMap((binder): readonly Names[] =>
     binder.isTuple ? [binder] : binder.params.map((param) => ({ params: [param], isTuple: false })),
@@ -39,9 +43,9 @@ export function takenAll(c: Compiler, binders: readonly Names[], js: string, sco
     return withNames(inside, [[params[0]!.id, value(own, scope)]]);
   };
   if (named.length === 1) return nameOne(scope, 0, js);
-  c.code.add(`const ${js}w = parts(${js}, ${named.length});`);
+  c.code.add(`const ${js}w = tupleElements(${js}, ${named.length});`);
   return named.reduce<Scope>(
-    (inside, _, i) => nameOne(inside, i, c.code.name(`${js}w[${i}]`)),
+    (inside, _, i) => nameOne(inside, i, c.code.toVariable(`${js}w[${i}]`)),
     scope,
   );
 }
@@ -52,7 +56,7 @@ interface Loop {
   readonly set: string;
 }
 
-/** An expression for the elements of a set, of which `js` is the value. */
+/** Returns an expression for the array of a set's elements. `js` evaluates to the set. */
 type ItemsOf = (c: Compiler, set: Term, js: string) => string;
 
 export const inAnyOrder: ItemsOf = (_c, _set, js) => `elements(${js})`;
@@ -63,7 +67,10 @@ export const inTlcOrder: ItemsOf = (c, set, js) => {
   throw new UnsupportedError('the order of such a union, under a VIEW or a SYMMETRY', set.span);
 };
 
-/** One loop for each name, or for each tuple; all sets are evaluated before. */
+/**
+ * Plans one loop for each bound name or tuple pattern. All sets are evaluated before the first
+ * loop.
+ */
 function loopsOf(
   c: Compiler,
   binders: readonly Binder[],
@@ -74,14 +81,14 @@ function loopsOf(
     const { domain, params, isTuple } = binder;
     if (domain === undefined)
       throw new UnsupportedError(`a quantifier without a set, of ${params[0]?.name}`);
-    const set = c.code.name(itemsOf(c, domain, c.value(domain, scope)));
+    const set = c.code.toVariable(itemsOf(c, domain, c.value(domain, scope)));
     return isTuple
       ? [{ param: undefined, binder, set }]
       : params.map((param) => ({ param, binder, set }));
   });
 }
 
-/** Names for an element, and for its place. */
+/** The JavaScript names of a loop's current element and its index. */
 interface Element {
   readonly item: string;
   readonly at: string;
@@ -108,7 +115,7 @@ function inLoops(
   });
 }
 
-/** Goes through all bindings. */
+/** Writes nested loops over all values of the bound names. */
 export function each(
   c: Compiler,
   binders: readonly Binder[],
@@ -118,7 +125,7 @@ export function each(
   inLoops(c, loopsOf(c, binders, scope), scope, write);
 }
 
-/** The same where not all elements are of use to a name: `narrowed` makes an expression for the others. */
+/** Writes nested loops, but lets `narrowed` restrict each name to a subset of its elements. */
 export function eachAmong(
   c: Compiler,
   binders: readonly Binder[],
@@ -128,12 +135,12 @@ export function eachAmong(
   const loops = loopsOf(c, binders, scope).map((loop) =>
     loop.param === undefined
       ? loop
-      : { ...loop, set: c.code.name(o.narrowed(loop.param, loop.set)) },
+      : { ...loop, set: c.code.toVariable(o.narrowed(loop.param, loop.set)) },
   );
   inLoops(c, loops, scope, (inside) => o.write(inside));
 }
 
-/** As TLC goes through them: the first name changes fastest. */
+/** Writes loops in TLC's order of enumeration, in which the first name changes fastest. */
 export function eachInTlcOrder(
   c: Compiler,
   binders: readonly Binder[],
@@ -150,7 +157,7 @@ const quantifier =
     const [found, end, isRetry] = [code.fresh('q'), code.fresh('L'), code.fresh('b')];
     code.add(`let ${found} = ${!isExists};`);
     code.block(`${end}: for (let ${isRetry} = false; ; ${isRetry} = true)`, () => {
-      const itemsOf: ItemsOf = (_c, _set, js) => `quantified(${js}, tlcOrder, ${isRetry})`;
+      const itemsOf: ItemsOf = (_c, _set, js) => `quantifierElements(${js}, tlcOrder, ${isRetry})`;
       const loops = loopsOf(c, binders, scope, itemsOf).toReversed();
       code.block('try', () => {
         inLoops(c, loops, scope, (inside) => {
@@ -164,7 +171,7 @@ const quantifier =
       const isUnsorted = loops.map(({ set }) => `isSortDeferred(${set})`).join(' || ');
       code.block('catch (error)', () =>
         code.add(
-          `if (${isRetry} || !(error instanceof EvaluationError) || !(${isUnsorted})) throw error;\nfailed = -1;`,
+          `if (${isRetry} || !(error instanceof EvaluationError) || !(${isUnsorted})) throw error;\nfailedPosition = -1;`,
         ),
       );
     });
@@ -184,19 +191,19 @@ const subsetOf: Write = (c, { binders, args }, scope) => {
   const domain = binders[0]?.domain;
   if (domain !== undefined && isStackOverflow(c, domain)) {
     const test = asFunction(c, binders, args[0]!, scope, (t, s) => c.truth(t, s));
-    return `restricted(${c.value(domain, scope)}, ${test})`;
+    return `lazyFilter(${c.value(domain, scope)}, ${test})`;
   }
   const { code } = c;
   let whole = '';
-  const itemsOf: ItemsOf = (_c, _set, js) => `${(whole = code.name(`asSet(${js}).made()`))}.items`;
+  const itemsOf: ItemsOf = (_c, _set, js) => `${(whole = code.toVariable(`asSet(${js}).made()`))}.items`;
   const loops = loopsOf(c, binders, scope, itemsOf);
   const kept = code.fresh('m');
   code.add(`let ${kept};`);
   inLoops(c, loops, scope, (inside, { item, at }) => {
     code.add(`if (${c.truth(args[0]!, inside)}) ${kept}?.push(${item});`);
-    code.add(`else ${kept} ??= firstOf(${whole}.items, ${at});`);
+    code.add(`else ${kept} ??= copyPrefix(${whole}.items, ${at});`);
   });
-  return `partOf(${whole}, ${kept})`;
+  return `subsetFrom(${whole}, ${kept})`;
 };
 
 const choose: Write = (c, term, scope) => {
@@ -205,13 +212,15 @@ const choose: Write = (c, term, scope) => {
   if (binder?.domain === undefined) throw new UnsupportedError('an unbounded CHOOSE');
   const end = c.places === undefined ? endChosen(c, term) : undefined;
   const value = c.value(binder.domain, scope);
-  const set = end === undefined ? value : c.code.name(value);
+  const set = end === undefined ? value : c.code.toVariable(value);
   const holds = asFunction(c, [binder], args[0]!, scope, (t, s) => c.truth(t, s));
   const chosen = `choose(${set}, ${holds}, tlcOrder)`;
-  return end === undefined ? chosen : `(extreme(${set}, ${end === 'least'}) ?? ${chosen})`;
+  return end === undefined ? chosen : `(minOrMax(${set}, ${end === 'least'}) ?? ${chosen})`;
 };
 
-/** Of one argument: the name, or the tuple that all names together are. */
+/**
+ * Compiles `body` to a function of one argument: the bound value, or a tuple if there are several.
+ */
 function asFunction(
   c: Compiler,
   binders: readonly Binder[],
@@ -229,17 +238,20 @@ function asFunction(
   return `(${params}) => {\n${lines}\nreturn ${result};\n}`;
 }
 
-/** What a function of these names is defined over. */
+/** Returns an expression for the domain of a function with these bound names. */
 export function domainOf(c: Compiler, binders: readonly Binder[], scope: Scope): string {
   const sets = binders.flatMap(({ params, isTuple, domain }) => {
     if (domain === undefined) throw new UnsupportedError('a function without a domain');
-    const set = c.code.name(c.value(domain, scope));
+    const set = c.code.toVariable(c.value(domain, scope));
     return isTuple ? [set] : params.map(() => set);
   });
   return sets.length === 1 ? sets[0]! : `product([${sets.join(', ')}])`;
 }
 
-/** Functions over such a set are known by their rule; not where a cfg puts another one in its place. */
+/**
+ * Whether the set is STRING, Nat, Int or Seq(S), and not overridden by the cfg. Functions and
+ * subsets over such a set are evaluated lazily.
+ */
 const isStackOverflow = ({ declared }: Compiler, domain: Term): boolean =>
   (domain.kind === 'builtin' && domain.name === 'STRING') ||
   (domain.kind === 'call' &&
@@ -273,7 +285,7 @@ const recursive: Write = (c, { binders, args }, scope) => {
   const js = c.code.fresh('r');
   const names = itself.map(({ id }): [string, Named] => [id, value(js, scope)]);
   const rule = asFunction(c, over, args[0]!, scope, undefined, { js, names });
-  return `new Rule(asSet(${domain}), ${rule})`;
+  return `new LazyFcn(asSet(${domain}), ${rule})`;
 };
 
 export const bindings: Readonly<Record<string, Write>> = {
@@ -299,8 +311,9 @@ function boundBy({ binders }: Binding): { readonly id: string; readonly set: str
 }
 
 /**
- * Recognizes `CHOOSE x \in S : \A y \in S : x <= y` and its mirror, which take quadratic time as
- * written. Both sets must be the same name, and the order that of the integers.
+ * Recognizes `CHOOSE x \in S : \A y \in S : x <= y` and its mirror image, which take quadratic time
+ * as written. Both sets must be the same name, and the comparison must be the standard one on
+ * integers.
  */
 function endChosen(c: Compiler, choice: Binding): 'least' | 'greatest' | undefined {
   const [all] = choice.args;

@@ -1,4 +1,4 @@
-// TLA+'s own operators.
+// Compiles the built-in operators of TLA+.
 
 import { UnsupportedError } from '../refused.ts';
 import type { Term } from '../term.ts';
@@ -10,7 +10,7 @@ import { type Scope, withinEnabled } from './scope.ts';
 
 type Write = (c: Compiler, args: readonly Term[], scope: Scope, term: Term) => string;
 
-/** A function of the engine's values, by its name there. */
+/** Compiles an operator to a call of the runtime function with this name. */
 const by =
   (name: string): Write =>
   (c, args, scope) =>
@@ -26,7 +26,7 @@ const applied: Write = (c, [f, argument], scope) => {
   return `${c.isAtom(key) ? 'field' : 'apply'}(${whole}, ${key})`;
 };
 
-/** Each operand only as far as the ones before leave the answer open. */
+/** Compiles a conjunction or disjunction with short-circuit evaluation. */
 const junction =
   (isAnd: boolean): Write =>
   (c, args, scope) => {
@@ -58,7 +58,7 @@ const negated =
   (c, args, scope, term) =>
     `!${write(c, args, scope, term)}`;
 
-/** One of two, of which the other is not evaluated. */
+/** Compiles a conditional expression. Only the branch that is taken is evaluated. */
 export function either(
   c: Compiler,
   condition: string,
@@ -85,7 +85,7 @@ const pairOf = (term: Term | undefined): readonly [Term, Term] => {
 
 function cases(c: Compiler, pairs: readonly Term[], scope: Scope): string {
   const [first, ...others] = pairs;
-  if (first === undefined) return 'noCase()';
+  if (first === undefined) return 'throwNoCaseArm()';
   const [condition, value] = pairOf(first);
   // SANY writes OTHER as a string.
   if (condition.kind === 'string') return c.value(value, scope);
@@ -93,7 +93,10 @@ function cases(c: Compiler, pairs: readonly Term[], scope: Scope): string {
   return either(c, c.truth(condition, scope), yes, () => cases(c, others, scope));
 }
 
-/** Fields in the order of their domain, which is the same for all records of this shape. */
+/**
+ * Returns a record's domain, which all records with these fields share, and an array expression for
+ * its values in the domain's order.
+ */
 function record(c: Compiler, pairs: readonly Term[], scope: Scope): readonly [Domain, string] {
   const fields = pairs.map((each) => {
     const [name, value] = pairOf(each);
@@ -106,13 +109,16 @@ function record(c: Compiler, pairs: readonly Term[], scope: Scope): readonly [Do
   return [domain, `[${values.join(', ')}]`];
 }
 
-/** `[f EXCEPT ![a].b = e, ...]`, one after the other. What is outside of a domain changes nothing. */
+/**
+ * Applies the updates of `[f EXCEPT ![a].b = e, ...]` in order. A key outside the domain changes
+ * nothing.
+ */
 const except: Write = (c, [whole, ...pairs], scope) => {
-  let value = c.code.name(c.value(whole!, scope));
+  let value = c.code.toVariable(c.value(whole!, scope));
   for (const pair of pairs) {
     const [path, by] = pairOf(pair);
     const places = (path as Extract<Term, { kind: 'builtin' }>).args;
-    const keys = places.map((each) => c.code.name(c.value(each, scope)));
+    const keys = places.map((each) => c.code.toVariable(c.value(each, scope)));
     value = changedAt(c, value, keys, (at) => c.value(by, { ...scope, at }));
   }
   return value;
@@ -128,28 +134,31 @@ function changedAt(
   const { code } = c;
   const [place, value, old] = [code.fresh('i'), code.fresh('u'), code.fresh('o')];
   code.add(`let ${value} = asFunction(${whole});`);
-  code.add(`const ${place} = placeOf(${value}, ${key});`);
+  code.add(`const ${place} = keyIndex(${value}, ${key});`);
   code.block(`if (${place} >= 0)`, () => {
     code.add(`const ${old} = ${value}.values[${place}];`);
     code.add(`${value} = changed(${value}, ${place}, ${changedAt(c, old, others, by)});`);
   });
-  code.add(`else outside(${value}, ${key});`);
+  code.add(`else checkExceptKey(${value}, ${key});`);
   return value;
 }
 
-/** Whether two states agree on an expression: on each part of a tuple, perhaps under a name. */
+/**
+ * Compiles UNCHANGED. A tuple of variables, even behind a definition, is compared variable by
+ * variable.
+ */
 const unchanged: Write = (c, [term], scope) => {
   if (scope.isNext) throw new UnsupportedError('UNCHANGED of the next state', term!.span);
   const parts = c.places === undefined ? tupleOf(c, term!, scope) : undefined;
   const all = parts === undefined || parts.length === 0 ? [term!] : parts;
-  const isOwn = scope.given === undefined && c.places === undefined;
+  const isOwn = scope.substitution === undefined && c.places === undefined;
   const indexes = all.map((each) =>
     isOwn && each.kind === 'variable' ? c.declared.variables.get(each.id) : undefined,
   );
   const tests = all.map((each, i) => {
     const isEqual = `equal(${c.value(each, scope)}, ${c.value(each, { ...scope, isNext: true })})`;
     const index = indexes[i];
-    // Mostly it is the very same object, which is seen without a call.
+    // An unchanged value is usually the same object, which `===` detects without a call.
     return index === undefined ? isEqual : `(s${index} === n${index} || ${isEqual})`;
   });
   if (indexes.includes(undefined)) return `(${tests.join(' && ')})`;
@@ -157,7 +166,10 @@ const unchanged: Write = (c, [term], scope) => {
   return `((touched & ${bits}) === 0 || (${tests.join(' && ')}))`;
 };
 
-/** Of variables, and of tuples of them alone: what else there is may have no value. */
+/**
+ * Flattens nested tuples of variables. Returns undefined if they contain any other expression,
+ * whose evaluation could fail.
+ */
 function tupleOf(c: Compiler, term: Term, scope: Scope): readonly Term[] | undefined {
   if (term.kind === 'call' && term.args.length === 0) {
     const { id, body } = term.operator;
@@ -171,14 +183,17 @@ function tupleOf(c: Compiler, term: Term, scope: Scope): readonly Term[] | undef
   return parts.every((each) => each !== undefined) ? parts.flat() : undefined;
 }
 
-/** The operand of a temporal operator as a function. No value of the current state is reused in it. */
+/**
+ * Compiles the operand of a temporal operator to a thunk that reuses no value of the current state.
+ */
 function inEachState(c: Compiler, operand: Term, scope: Scope): string {
   if (!c.hasLasso) throw new UnsupportedError('a temporal formula', operand.span);
   return c.later(() => c.truth(operand, withinEnabled({ ...scope, isNext: true })));
 }
 
 export const builtins: Readonly<Record<string, Write>> = {
-  // Not TLA+: these call an `ArgumentFilter` of actionSteps.ts.
+  // Internal operators, not part of TLA+: they call an `ArgumentFilter` of
+  // conformance/engine/actionSteps.ts.
   $Narrowed: (c, [filter, set], scope) =>
     `${c.value(filter!, scope)}.narrow(${c.value(set!, scope)})`,
   $Accepts: (c, [filter, operand, isFinal], scope) =>
@@ -256,7 +271,7 @@ export const builtins: Readonly<Record<string, Write>> = {
       () => c.value(no!, scope),
     ),
   $Case: (c, args, scope) => cases(c, args, scope),
-  // The step is one of the action, or leaves the expression as it is.
+  // `[A]_v` means `A \/ UNCHANGED v`.
   $SquareAct: (c, [action, subscript], scope, term) => {
     const ways = [action!, same(subscript!, term)];
     // Many steps of a trace spec stutter, and that is much cheaper to test.
@@ -273,7 +288,10 @@ export const builtins: Readonly<Record<string, Write>> = {
 };
 
 const unchangedTerms = new WeakMap<Term, Term>();
-/** UNCHANGED of a subscript: one term each, since terms are remembered by identity. */
+/**
+ * Returns the term `UNCHANGED subscript`. It is cached because other caches are keyed by term
+ * identity.
+ */
 export function same(subscript: Term, { span }: Term): Term {
   const known = unchangedTerms.get(subscript);
   if (known !== undefined) return known;

@@ -1,6 +1,9 @@
 // Compiles operator calls and their arguments.
-// Invariants: an argument that may be unused is evaluated lazily. An operator that captures no names becomes one
-// function, however often it is called.
+//
+// Invariants:
+// - An argument that may be unused is evaluated lazily.
+// - An operator that captures no names compiles to a shared function instead of being inlined at
+//   each call.
 
 import { UnsupportedError } from '../refused.ts';
 import type { Operator, Term } from '../term.ts';
@@ -43,9 +46,12 @@ class Memoizer {
     return is;
   }
 
-  /** The JavaScript names of the variables that the operator reads; undefined if memoizing is not worthwhile. */
-  reads(operator: Operator, { isNext, given }: Scope): readonly string[] | undefined {
-    if (operator.params.length > 1 || given !== undefined) return undefined;
+  /**
+   * Returns the JavaScript names of the variables that the operator reads, or undefined if it
+   * should not be memoized.
+   */
+  reads(operator: Operator, { isNext, substitution }: Scope): readonly string[] | undefined {
+    if (operator.params.length > 1 || substitution !== undefined) return undefined;
     const { variables, primes, applies } = this.analysis.needsOfOperator(operator);
     if (primes || applies || !this.#isLong(operator.body)) return undefined;
     if (variables >>> bitsMax !== 0) return undefined;
@@ -63,16 +69,16 @@ class Memoizer {
     const given = param ?? '0';
     code.functionNamed(`${known}f`, [], () => {
       for (const each of reads) code.add(`${known}${each} = ${each};`);
-      code.add(`${known}.forget();`);
+      code.add(`${known}.clear();`);
     });
     code.functionNamed(own, param === undefined ? [] : [param], () => {
       if (reads.length > 0) code.add(`if (${differs}) ${known}f();`);
-      code.add(`const of = ${known}.of(${given});`);
-      code.add('if (of !== undefined) return of;');
+      code.add(`const hit = ${known}.get(${given});`);
+      code.add('if (hit !== undefined) return hit;');
       code.add(`const found = ${name}(${param ?? ''});`);
       // The call may have evaluated another state.
       if (reads.length > 0) code.add(`if (${differs}) ${known}f();`);
-      code.add(`return ${known}.keep(${given}, found);`);
+      code.add(`return ${known}.set(${given}, found);`);
     });
     return own;
   }
@@ -82,7 +88,9 @@ const inlineMax = 100;
 /** The longest definition to inline, in characters: a function has a cost even if it is never called. */
 const shortMax = 500;
 
-/** A name for a value, and the code that computes it. */
+/**
+ * A lazily computed value: the JavaScript variable that caches it, and the code that computes it.
+ */
 interface Kept {
   readonly js: string;
   readonly lines: string;
@@ -113,9 +121,9 @@ export class Calls {
     const named = scope.names.get(operator.id);
     if (named !== undefined) return this.#named(named, args, scope);
     const isWhole =
-      analysis.needsOfOperator(operator).free.size === 0 && scope.given?.isLocal !== true;
+      analysis.needsOfOperator(operator).free.size === 0 && scope.substitution?.isLocal !== true;
     const isOfNext = this.primesState(operator, args, scope);
-    // Under an INSTANCE with parameters it needs names from around it, and cannot be inlined.
+    // Under a parameterized INSTANCE, a recursive operator captures names but cannot be inlined.
     if (
       !isWhole &&
       analysis.isRecursive(operator) &&
@@ -129,7 +137,7 @@ export class Calls {
     return `${name}(${given.map(({ js }) => js).join(', ')})`;
   }
 
-  /** Whether it may prime an argument whose value differs in the next state. */
+  /** Whether the operator may prime an argument whose value differs in the next state. */
   primesState(operator: Operator, args: readonly Term[], scope: Scope): boolean {
     if (!this.#c.analysis.primesArguments(operator)) return false;
     return args.some((each) => this.#c.level(each, scope).readsState);
@@ -155,16 +163,16 @@ export class Calls {
         : this.inline(operator, args, scope, inside);
     }
     if (named.isStale === true || (named.isNext !== scope.isNext && !named.isRigid)) {
-      if (named.of === undefined || named.kind === 'function')
-        throw new UnsupportedError('a primed name whose value was found before');
-      return this.#c.value(named.of.term, { ...named.of.scope, isNext: scope.isNext });
+      if (named.source === undefined || named.kind === 'function')
+        throw new UnsupportedError('a primed name that was already evaluated');
+      return this.#c.value(named.source.term, { ...named.source.scope, isNext: scope.isNext });
     }
     if (named.kind === 'value') return named.js;
     if (named.kind === 'lazy') return `${named.js}()`;
     if (named.kind === 'short') return this.#short(named);
     if (this.primesState(named.operator, args, scope))
       throw new UnsupportedError(
-        `${named.operator.name}, which calls itself and primes`,
+        `${named.operator.name}, which is recursive and primes an argument`,
         named.operator.span,
       );
     const given = args.map((each, i) =>
@@ -181,11 +189,13 @@ export class Calls {
     return js;
   }
 
-  /** Writes its body at the call: the arguments are read in `scope`, the body in `inside`. */
+  /**
+   * Inlines the operator's body. The arguments are resolved in `scope`, and the body in `inside`.
+   */
   inline(operator: Operator, args: readonly Term[], scope: Scope, inside: Scope): string {
     if (++this.#inlined > inlineMax)
       throw new UnsupportedError(
-        `${operator.name}, which calls itself with operators`,
+        `${operator.name}, which is recursive and takes an operator argument`,
         operator.span,
       );
     try {
@@ -195,7 +205,7 @@ export class Calls {
     }
   }
 
-  /** The scope of its body, with each parameter under a name of its own. */
+  /** Binds each parameter to its argument, and returns the scope of the operator's body. */
   entered(operator: Operator, args: readonly Term[], scope: Scope, inside: Scope): Scope {
     const { code } = this.#c;
     const names = operator.params.map((param, i): [string, Named] => {
@@ -205,7 +215,7 @@ export class Calls {
       // An argument that refers to the next state may be the one that assigns it.
       const isOpen = inside.isSearching && speaksOfNext(this.#c.level(arg, scope), scope);
       const { js, named } = this.#argument(operator, i, arg, scope, isOpen);
-      return [param.id, { ...named, js: code.name(js) }];
+      return [param.id, { ...named, js: code.toVariable(js) }];
     });
     return withNames(inside, names);
   }
@@ -219,16 +229,19 @@ export class Calls {
     const { analysis } = this.#c;
     const { readsState, mayPrime } = this.#c.level(arg, scope);
     const found = { isNext: scope.isNext, isRigid: !readsState, mayPrime };
-    const of = { term: arg, scope };
+    const source = { term: arg, scope };
     if (!isOpen && (analysis.isStrict(operator, index) || this.#isSure(arg, scope))) {
       const js = this.#c.value(arg, scope);
-      return { js, named: { kind: 'value', js, ...found, of } as const };
+      return { js, named: { kind: 'value', js, ...found, source } as const };
     }
     const js = this.#lazy(arg, scope);
-    return { js, named: { kind: 'lazy', js, ...found, of } as const };
+    return { js, named: { kind: 'lazy', js, ...found, source } as const };
   }
 
-  /** Evaluated once, unless the search may change its value between uses. */
+  /**
+   * Compiles a term to a thunk. The thunk caches its value, unless the search may change it between
+   * uses.
+   */
   #lazy(term: Term, scope: Scope): string {
     if (this.#isOpen(term, scope)) return `(${this.#c.later(() => this.#c.value(term, scope))})`;
     return keeping(this.#kept(term, scope));
@@ -246,13 +259,13 @@ export class Calls {
     return { js, ...written };
   }
 
-  /** Whether evaluating it is free and cannot fail. */
+  /** Whether evaluating the term costs nothing and cannot fail. */
   #isSure(term: Term, scope: Scope): boolean {
     if (term.kind === 'number' || term.kind === 'string' || term.kind === 'at') return true;
     if (term.kind === 'parameter') return scope.names.get(term.id)?.kind === 'value';
-    // TRUE, {}, <<>>.
+    // A nullary built-in, such as TRUE, {} or <<>>.
     if (term.kind === 'builtin') return term.args.length === 0;
-    return term.kind === 'variable' && !scope.isNext && scope.given === undefined;
+    return term.kind === 'variable' && !scope.isNext && scope.substitution === undefined;
   }
 
   #functionOf(
@@ -261,7 +274,7 @@ export class Calls {
     scope: Scope,
   ): string {
     const modes = given.map(({ named }) => `${named.kind}${named.isRigid ? '' : ' of a state'}`);
-    const key = [operator.id, scope.isNext, scope.given?.key, ...modes].join('|');
+    const key = [operator.id, scope.isNext, scope.substitution?.key, ...modes].join('|');
     const known = this.#functions.get(key);
     if (known !== undefined) return known;
     const { code } = this.#c;
@@ -283,7 +296,10 @@ export class Calls {
     return called;
   }
 
-  /** LET: each definition is evaluated lazily, at most once. */
+  /**
+   * Binds the definitions of a LET, and returns the scope of its body. A definition that may be
+   * unused is evaluated lazily.
+   */
   defined(term: Extract<Term, { kind: 'let' }>, scope: Scope): Scope {
     const { analysis } = this.#c;
     const reached = analysis.reached(term.body);
@@ -309,21 +325,21 @@ export class Calls {
     const found = {
       isNext: scope.isNext,
       isRigid: !readsState,
-      of: { term: operator.body, scope },
+      source: { term: operator.body, scope },
     };
     // A definition that refers to the next state is evaluated again, because that state may have changed.
     if (mayPrime) return { kind: 'operator', operator, scope };
     if (analysis.surely(body, id))
-      return { kind: 'value', js: code.name(this.#c.value(operator.body, scope)), ...found };
+      return { kind: 'value', js: code.toVariable(this.#c.value(operator.body, scope)), ...found };
     if (this.#isOpen(operator.body, scope))
-      return { kind: 'lazy', js: code.name(this.#lazy(operator.body, scope)), ...found };
+      return { kind: 'lazy', js: code.toVariable(this.#lazy(operator.body, scope)), ...found };
     const kept = this.#kept(operator.body, scope);
     const isShort = kept.lines.length + kept.result.length <= shortMax;
     if (isShort && this.#c.places === undefined) return { kind: 'short', ...kept, ...found };
-    return { kind: 'lazy', js: code.name(keeping(kept)), ...found };
+    return { kind: 'lazy', js: code.toVariable(keeping(kept)), ...found };
   }
 
-  /** A recursive operator that captures names from its scope. */
+  /** Compiles a recursive operator that captures names from its scope to a local closure. */
   #local(operator: Operator, scope: Scope): Named {
     const { code, analysis } = this.#c;
     const js = code.fresh('f');

@@ -1,5 +1,7 @@
-// JavaScript under construction: statements in blocks, names that never meet. Invariants: nothing of a spec's text
-// stands in it but numbers; strings and names are handed over as values.
+// A builder for generated JavaScript, with nested blocks and unique names.
+//
+// Invariant: the code contains no text from the spec except numbers. Strings and names are passed
+// in as values.
 
 export class Code {
   #lines: string[] = [];
@@ -14,15 +16,18 @@ export class Code {
     this.#lines.push(line);
   }
 
-  /** A name for the value: what stands in it is evaluated here, once. */
-  name(expression: string): string {
+  /** Evaluates the expression once, at this point, and returns a variable that holds its value. */
+  toVariable(expression: string): string {
     if (/^[\w$]+$/.test(expression)) return expression;
     const name = this.fresh('t');
     this.add(`const ${name} = ${expression};`);
     return name;
   }
 
-  /** What `write` writes, apart from what stands around it. */
+  /**
+   * Runs `write`, and returns the statements that it adds instead of appending them to the current
+   * block.
+   */
   apart<T>(write: () => T): { readonly lines: string; readonly result: T } {
     const outer = this.#lines;
     this.#lines = [];
@@ -39,13 +44,13 @@ export class Code {
     this.add(`${head} {\n${lines}\n}`);
   }
 
-  /** A function of the module, wherever it is written. */
+  /** Defines a top-level function, even when called from within a block. */
   functionNamed(name: string, params: readonly string[], write: () => void): void {
     const { lines } = this.apart(write);
     this.#finished.push(`function ${name}(${params.join(', ')}) {\n${lines}\n}`);
   }
 
-  /** A line of the module itself. */
+  /** Adds a top-level statement. */
   outside(line: string): void {
     this.#finished.push(line);
   }

@@ -1,5 +1,8 @@
-// From terms to JavaScript that has their values. Invariants: what TLC would not evaluate is not evaluated, since it
-// may have no value; what needs no state is evaluated once.
+// Compiles TLA+ terms to JavaScript expressions.
+//
+// Invariants:
+// - A term that TLC would not evaluate is not evaluated, since its evaluation may fail.
+// - A constant term is evaluated only once.
 
 import { UnsupportedError } from '../refused.ts';
 import type { Span } from '../../spec/syntax.ts';
@@ -15,16 +18,19 @@ import { outermost, type Given, type Scope } from './scope.ts';
 import { refusePlaceholder } from './standard.ts';
 
 export interface Declared {
-  /** By id, where they stand in a state. */
+  /** The index of each variable in a state, by id. */
   readonly variables: ReadonlyMap<string, number>;
-  /** By id, what a cfg gives to constants, and to operators in place of their own definition. */
+  /**
+   * The values that the cfg assigns to constants and definitions, by id. `operators` has its `<-`
+   * overrides.
+   */
   readonly values: ReadonlyMap<string, Value>;
   readonly operators: ReadonlyMap<string, Operator>;
-  /** The ids among those that are overridden only within a module: `Name <- [Module] Other`. */
+  /** The ids that are overridden only within one module: `Name <- [Module] Other`. */
   readonly moduleOverrides?: ReadonlySet<string>;
 }
 
-/** The id of what a term names, if it is a name and no more. */
+/** Returns the id of the operator or constant, if the term is only a name without arguments. */
 function nameOf(term: Term): string | undefined {
   if (term.kind === 'call' && term.args.length === 0) return term.operator.id;
   return term.kind === 'constant' && term.args.length === 0 ? term.id : undefined;
@@ -34,7 +40,7 @@ export class Compiler {
   readonly code = new Code();
   readonly analysis: Analysis;
   readonly literals: Value[] = [];
-  /** Domains of records. */
+  /** The record domains that the generated code refers to as d0, d1 and so on. */
   readonly objects: Domain[] = [];
   readonly declared: Declared;
   readonly calls: Calls;
@@ -52,7 +58,7 @@ export class Compiler {
     this.calls = new Calls(this);
   }
 
-  /** A name for a value that stands from the beginning. */
+  /** Returns an expression for a value that is known at compile time. */
   literal(value: Value): string {
     if (typeof value !== 'object')
       return value === true || value === false ? `${value}` : `(${value})`;
@@ -64,18 +70,21 @@ export class Compiler {
     return name;
   }
 
-  /** The function that says whether something equals what `js` stands for. */
+  /**
+   * Returns the name of the fastest runtime function that compares a value with the expression
+   * `js`.
+   */
   equalTo(js: string): string {
     if (/^\(\d+\)$/.test(js)) return 'isInteger';
     return this.isAtom(js) ? 'isAtom' : 'equal';
   }
 
-  /** It names a string or a model value. */
+  /** Whether the expression is a literal string or model value. */
   isAtom(js: string): boolean {
     return /^k\d+$/.test(js) && this.literals[Number(js.slice(1))] instanceof Atom;
   }
 
-  /** The same for what is no value of TLA+. */
+  /** Returns the name by which generated code refers to a record domain. */
   constantObject(object: Domain): string {
     const name = `d${this.objects.indexOf(object)}`;
     if (name !== 'd-1') return name;
@@ -83,12 +92,15 @@ export class Compiler {
     return `d${this.objects.length - 1}`;
   }
 
-  /** An expression for its value, to be evaluated once and here. */
+  /**
+   * Returns an expression for the term's value. The caller must emit it exactly once, at the
+   * current position.
+   */
   value(term: Term, scope: Scope): string {
     return this.#isConstant(term, scope) ? this.#constant(term, scope) : this.computed(term, scope);
   }
 
-  /** The same, of TRUE or FALSE. */
+  /** Like `value`, but the generated code also checks that the result is a boolean. */
   truth(term: Term, scope: Scope): string {
     const value = this.value(term, scope);
     const isTruth = this.analysis.isTruth(term) || value === 'true' || value === 'false';
@@ -98,37 +110,40 @@ export class Compiler {
   level(term: Term, scope: Scope): Level {
     const level = levelOf(this.analysis, this.analysis.needs(term), scope);
     // An INSTANCE may substitute a state expression for a constant.
-    return scope.given?.isConstant === false ? { ...level, readsState: true } : level;
+    return scope.substitution?.isConstant === false ? { ...level, readsState: true } : level;
   }
 
-  #isConstant(term: Term, { given }: Scope): boolean {
-    // What a cfg puts a definition in the place of is that definition.
+  #isConstant(term: Term, { substitution }: Scope): boolean {
+    // A constant that the cfg overrides with a definition is treated as that definition.
     const isDefined = term.kind === 'constant' && this.declared.operators.has(term.id);
     if (!isDefined && !['builtin', 'binding', 'call', 'let', 'instance'].includes(term.kind))
       return false;
-    if (isDefined && given !== undefined) return false;
+    if (isDefined && substitution !== undefined) return false;
     if (term.kind === 'builtin' && term.args.length === 0) return false;
     const { free, readsState } = this.analysis.needs(term);
-    return free.size === 0 && !readsState && given?.isConstant !== false;
+    return free.size === 0 && !readsState && substitution?.isConstant !== false;
   }
 
   #constant(term: Term, scope: Scope): string {
     const written = this.#writtenOut(term);
     if (written !== undefined) return this.computed(written, scope);
-    const key = `${nameOf(term) ?? `term ${this.idOf(term)}`} ${scope.given?.key ?? ''}`;
+    const key = `${nameOf(term) ?? `term ${this.idOf(term)}`} ${scope.substitution?.key ?? ''}`;
     const known = this.#constants.get(key);
     if (known !== undefined) return `(${known}v ?? ${known}())`;
     const name = this.code.fresh('c');
     this.#constants.set(key, name);
     this.code.outside(`var ${name}v;`);
     this.code.functionNamed(name, [], () => {
-      const inside = { ...outermost, given: scope.given };
+      const inside = { ...outermost, substitution: scope.substitution };
       this.code.add(`return (${name}v = ${this.computed(term, inside)});`);
     });
     return `(${name}v ?? ${name}())`;
   }
 
-  /** Of a name for a string or a number, as `None == "none"` is. */
+  /**
+   * Returns the body of a definition that only names a string or a number, such as `None ==
+   * "none"`.
+   */
   #writtenOut(term: Term): Term | undefined {
     if (term.kind !== 'call' || term.args.length > 0 || this.places !== undefined) return undefined;
     const { operator } = term;
@@ -139,7 +154,7 @@ export class Compiler {
     return body.kind === 'string' || body.kind === 'number' ? body : undefined;
   }
 
-  /** The cfg gives it a value or another definition. */
+  /** Whether the cfg replaces the operator with a value or another definition. */
   isOverridden({ id }: Operator): boolean {
     return this.declared.values.has(id) || this.declared.operators.has(id);
   }
@@ -150,25 +165,31 @@ export class Compiler {
     return id;
   }
 
-  /** Set where one state stands for others: TLC keeps the first that it finds, so the order of a search counts. */
+  /**
+   * Set if the search must enumerate in TLC's order. Under a VIEW or a SYMMETRY, for example, TLC
+   * keeps the first state that it finds of each class.
+   */
   isInTlcOrder = false;
 
   /** Wraps the array from which `x' \in S` chooses, to reorder it. */
   choices: (items: string) => string = (items) => items;
 
-  /** Set where the program can call the operators of host/operators.ts. */
+  /** Set if the program can call the operators of conformance/engine/host/operators.ts. */
   hasHost = false;
 
-  /** Set where the program has a whole behaviour to evaluate temporal formulas on. */
+  /** Set if the program is given a whole behaviour on which to evaluate temporal formulas. */
   hasLasso = false;
 
-  /** Set where a program is to tell how far it came: the places of its terms, by number. */
+  /**
+   * Set if the program must track its source position to locate errors. Holds the spans of its
+   * terms, by number.
+   */
   places: Span[] | undefined;
 
   computed(term: Term, scope: Scope): string {
     if (this.places === undefined) return this.#written(term, scope);
     const place = this.places.push(term.span) - 1;
-    return `noted(${place}, ${this.later(() => this.#written(term, scope))})`;
+    return `trackPosition(${place}, ${this.later(() => this.#written(term, scope))})`;
   }
 
   #written(term: Term, scope: Scope): string {
@@ -212,7 +233,7 @@ export class Compiler {
   given(term: Extract<Term, { kind: 'instance' }>, scope: Scope): Scope {
     const terms = [...term.given.values()];
     const needs = terms.map((each) => this.analysis.needs(each));
-    const isLocal = needs.some(({ free }) => free.size > 0) || scope.given?.isLocal === true;
+    const isLocal = needs.some(({ free }) => free.size > 0) || scope.substitution?.isLocal === true;
     const isConstant = [...term.given].every(([id, by]) => {
       return (
         this.declared.variables.has(id) ||
@@ -220,47 +241,53 @@ export class Compiler {
         !this.analysis.needs(by).readsState
       );
     });
-    const given: Given = {
-      key: `${terms.map((each) => this.idOf(each)).join()} in ${scope.given?.key ?? ''}`,
+    const substitution: Given = {
+      key: `${terms.map((each) => this.idOf(each)).join()} in ${scope.substitution?.key ?? ''}`,
       terms: term.given,
-      scope: { ...outermost, given: scope.given, ...(isLocal && { names: scope.names }) },
-      isConstant: isConstant && !isLocal && scope.given?.isConstant !== false,
+      scope: { ...outermost, substitution: scope.substitution, ...(isLocal && { names: scope.names }) },
+      isConstant: isConstant && !isLocal && scope.substitution?.isConstant !== false,
       isLocal,
     };
-    return { ...scope, given };
+    return { ...scope, substitution };
   }
 
-  /** Given by whoever writes steps, which need this. */
+  /**
+   * Compiles ENABLED. Injected by conformance/engine/write.ts, because it needs the step compiler,
+   * which depends on this class.
+   */
   enabled: (action: Term, scope: Scope) => string = (action) => {
     throw new UnsupportedError('ENABLED', action.span);
   };
 
-  /** Set together with `enabled`. */
+  /** Compiles action composition. Injected together with `enabled`. */
   composed: (actions: readonly Term[], scope: Scope) => string = ([first]) => {
     throw new UnsupportedError('\\cdot', first?.span);
   };
 
-  /** Set by whoever knows the spec: is this declaration one of a VARIABLE? */
+  /**
+   * Whether an id belongs to a VARIABLE declaration. Injected by the caller, which has the syntax
+   * tree.
+   */
   isVariable: (id: string) => boolean = () => false;
   #isVariableOf(id: string): boolean {
     return this.isVariable(id);
   }
 
   #variable(term: Extract<Term, { id: string }>, scope: Scope): string {
-    const by = scope.given?.terms.get(term.id);
-    if (by !== undefined) return this.value(by, { ...scope.given!.scope, isNext: scope.isNext });
+    const by = scope.substitution?.terms.get(term.id);
+    if (by !== undefined) return this.value(by, { ...scope.substitution!.scope, isNext: scope.isNext });
     const index = this.declared.variables.get(term.id);
     if (index === undefined) throw new UnsupportedError(`the variable ${term.name}`);
-    return scope.isNext ? `(n${index} ?? lacks(${index}))` : `s${index}`;
+    return scope.isNext ? `(n${index} ?? throwUnassigned(${index}))` : `s${index}`;
   }
 
   #declaredConstant(
     term: Extract<Term, { args: readonly Term[]; id: string }>,
     scope: Scope,
   ): string {
-    const by = scope.given?.terms.get(term.id);
+    const by = scope.substitution?.terms.get(term.id);
     if (by !== undefined) {
-      const outside = { ...scope.given!.scope, isNext: scope.isNext };
+      const outside = { ...scope.substitution!.scope, isNext: scope.isNext };
       return by.kind === 'operator'
         ? this.calls.inline(by.operator, term.args, scope, outside)
         : this.value(by, outside);

@@ -13,15 +13,21 @@ export interface Probe {
   readonly span: Span;
   /** The subexpressions whose values are reported. */
   readonly shown: readonly Span[];
-  /** The parameter, where the probe compares a recorded argument. */
+  /** The parameter's name, if the probe compares a recorded argument. */
   readonly param?: string;
 }
 
 export interface ProbeListener {
-  /** The search continues past a conjunct, until `leave`. `next` holds the variables assigned so far. */
+  /**
+   * Called when a conjunct holds. The search continues beneath it until `leave`. `next` has the
+   * variables assigned so far.
+   */
   enter(probe: number, next: readonly (Value | undefined)[]): void;
   leave(): void;
-  /** `lookInside` searches the definition of the conjunct, and reports to this listener too. */
+  /**
+   * Called when a conjunct is false. `lookInside` searches its definition, and reports to this
+   * listener too.
+   */
   fail(probe: number, values: readonly (() => Value)[], lookInside?: () => void): void;
 }
 
@@ -44,7 +50,10 @@ function hasDefinition(c: Compiler, term: Term): boolean {
   return !c.calls.isStandard(term.operator) && !c.analysis.isRecursive(term.operator);
 }
 
-/** Whether the parts of a term are reported in its place: a conjunction, or an action that branches. */
+/**
+ * Whether a term's parts are reported instead of the term: true of a conjunction, or an action that
+ * branches.
+ */
 export function isTransparent(c: Compiler, [term, scope]: Operand): boolean {
   const name = nameOf(term);
   if (conjunctions.has(name) || term.kind === 'let' || term.kind === 'instance') return true;
@@ -57,7 +66,7 @@ function meaningOf(term: Term, { names }: Scope): Operand | undefined {
   const id = term.kind === 'call' ? term.operator.id : term.kind === 'parameter' ? term.id : '';
   const named = names.get(id);
   if (named === undefined || named.kind === 'operator') return undefined;
-  return named.of && [named.of.term, named.of.scope];
+  return named.source && [named.source.term, named.source.scope];
 }
 
 function partsOf(term: Term): readonly Term[] {
@@ -83,7 +92,10 @@ function operandsOf(c: Compiler, conjunct: Term, scope: Scope): readonly Term[] 
 export class Probes {
   readonly all: Probe[] = [];
 
-  /** Writes the search of `term`. `search` writes it without a probe, but with probes on its parts. */
+  /**
+   * Writes the search of `term` with a probe around it. `search` writes it without that probe, but
+   * with probes on its parts.
+   */
   around(c: Compiler, search: Search, [term, scope]: Operand, then: Then): void {
     const name = nameOf(term);
     if (term.kind === 'binding' && name === '$BoundedExists')
@@ -104,7 +116,10 @@ export class Probes {
     this.#probed(c, [term, scope], { write, then, ...(canLookInside && { inside }) });
   }
 
-  /** A quantifier fails by itself only if its set has no suitable element. */
+  /**
+   * Probes `\E`. The quantifier itself is reported as false only if its set has no suitable
+   * element.
+   */
   #exists(
     c: Compiler,
     search: Search,
@@ -163,7 +178,10 @@ export class Guards {
   readonly spans: Span[] = [];
   readonly #numbers = new Map<string, number>();
 
-  /** Wraps `js`, the truth value of `term`. An operator that is inlined twice keeps one number per guard. */
+  /**
+   * Wraps `js`, the truth value of `term`, in a call that reports it. A guard keeps its number if
+   * its operator is inlined twice.
+   */
   reporting(c: Compiler, term: Term, js: string, isBranch: boolean): string {
     const { free, readsState } = c.analysis.needs(term);
     const isConstant = free.size === 0 && !readsState;

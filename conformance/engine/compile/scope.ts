@@ -1,60 +1,76 @@
-// What names mean at a place of a spec.
+// Compile-time scopes, which map the names of a spec to generated JavaScript.
 
 import type { Operator, Term } from '../term.ts';
 
-/** A value that was found in one state means another thing in the next one, unless it is the same in all. */
+/**
+ * Describes an evaluated name. Its value is valid only in the state in which it was computed (the
+ * next state if `isNext`), unless `isRigid` says that it is the same in all states.
+ */
 interface Found {
   readonly isNext: boolean;
   readonly isRigid: boolean;
-  /** See level.ts. */
+  /**
+   * Whether the value may depend on the next state. See `Level` in
+   * conformance/engine/compile/analysis.ts.
+   */
   readonly mayPrime?: boolean;
-  /** It was found outside of the ENABLED that asks for it, where states are others. */
+  /**
+   * The value was computed outside the enclosing ENABLED, which has different states, and must be
+   * recomputed.
+   */
   readonly isStale?: boolean;
-  /** What it is the value of, to find it for the other state. */
-  readonly of?: { readonly term: Term; readonly scope: Scope };
+  /** The expression that produced the value, from which it can be recomputed in the other state. */
+  readonly source?: { readonly term: Term; readonly scope: Scope };
 }
 
 export type Named =
-  /** A JavaScript name that holds the value. */
+  /** `js` is a variable that holds the value. */
   | ({ readonly kind: 'value'; readonly js: string } & Found)
-  /** One that is called for it. */
+  /** `js` is a thunk that returns the value. */
   | ({ readonly kind: 'lazy'; readonly js: string } & Found)
-  /** One that holds it once `lines` and `result` have found it, which stand wherever it is asked for. */
+  /**
+   * `js` is a variable that caches the value. The short code in `lines` and `result` computes it,
+   * and is inlined at each use.
+   */
   | ({
       readonly kind: 'short';
       readonly js: string;
       readonly lines: string;
       readonly result: string;
     } & Found)
-  /** One that is called with arguments. */
+  /** `js` is a function that takes the operator's arguments. */
   | ({ readonly kind: 'function'; readonly js: string; readonly operator: Operator } & Found)
-  /** An operator, and where it was defined. */
+  /** An operator that is inlined at each use, with the scope of its definition. */
   | { readonly kind: 'operator'; readonly operator: Operator; readonly scope: Scope };
 
-/** What an INSTANCE puts in the place of declarations. */
+/** The expressions that an INSTANCE substitutes for its module's constants and variables. */
 export interface Given {
   readonly key: string;
   readonly terms: ReadonlyMap<string, Term>;
   readonly scope: Scope;
-  /** No constant stands for something that changes. */
+  /** No constant is replaced with an expression that can change. */
   readonly isConstant: boolean;
-  /** It speaks of names from around it. */
+  /** A substituted expression uses names that are bound around the INSTANCE. */
   readonly isLocal: boolean;
 }
 
 export interface Scope {
   readonly names: ReadonlyMap<string, Named>;
-  readonly given: Given | undefined;
-  /** Variables mean their next values. */
+  readonly substitution: Given | undefined;
+  /** Whether variables denote their values in the next state. */
   readonly isNext: boolean;
+  /** The JavaScript expression for @, within the new value of an EXCEPT. */
   readonly at: string | undefined;
-  /** Next values are still being looked for: what speaks of them may change. */
+  /**
+   * The search is still assigning the next state, so a term that depends on it may change its
+   * value.
+   */
   readonly isSearching: boolean;
 }
 
 export const outermost: Scope = {
   names: new Map(),
-  given: undefined,
+  substitution: undefined,
   isNext: false,
   at: undefined,
   isSearching: false,
@@ -65,10 +81,13 @@ export const withNames = (scope: Scope, more: Iterable<readonly [string, Named]>
   names: new Map([...scope.names, ...more]),
 });
 
-/** Where only what is declared has a meaning: inside an operator. */
-export const bare = ({ given, isNext }: Scope): Scope => ({ ...outermost, given, isNext });
+/** Returns the scope of a top-level operator's body, in which no local name is visible. */
+export const bare = ({ substitution, isNext }: Scope): Scope => ({ ...outermost, substitution, isNext });
 
-/** Within ENABLED, whose next state is its own, and whose first one is the next one of a scope that speaks of that. */
+/**
+ * Returns the scope for the action of an ENABLED, which has a next state of its own. If the ENABLED
+ * is itself primed, its current state is the surrounding scope's next state.
+ */
 export function withinEnabled(around: Scope): Scope {
   const done = new Map<Scope, Scope>();
   const nameIn = (named: Named): Named => {
@@ -79,15 +98,15 @@ export function withinEnabled(around: Scope): Scope {
     return {
       ...named,
       isStale,
-      ...(named.of && { of: { ...named.of, scope: scopeIn(named.of.scope) } }),
+      ...(named.source && { source: { ...named.source, scope: scopeIn(named.source.scope) } }),
     };
   };
   const scopeIn = (scope: Scope): Scope => {
     const known = done.get(scope);
     if (known !== undefined) return known;
     const names = new Map([...scope.names].map(([id, named]) => [id, nameIn(named)]));
-    const given = scope.given && { ...scope.given, scope: scopeIn(scope.given.scope) };
-    const inside = { ...scope, names, given, isSearching: true };
+    const substitution = scope.substitution && { ...scope.substitution, scope: scopeIn(scope.substitution.scope) };
+    const inside = { ...scope, names, substitution, isSearching: true };
     done.set(scope, inside);
     return inside;
   };

@@ -1,11 +1,17 @@
-// How TLC would hold the set that a term stands for. It decides in which order TLC goes through it, and whether TLC takes
-// it for a SYMMETRY.
+// Predicts how TLC would represent the set that a term denotes. The representation decides the
+// order in which TLC enumerates the set, and whether TLC accepts it as a SYMMETRY.
 
 import type { Operator, Term } from '../term.ts';
 import type { Declared } from './compiler.ts';
 import { isStandard } from './standard.ts';
 
-/** Element by element; by its bounds; by a rule that gives them sorted; as parts that it takes one after the other. */
+/**
+ * TLC's representations of a set:
+ * - `listed`: its elements are stored.
+ * - `interval`: its bounds are stored.
+ * - `described`: it is lazy, and enumerated in sorted order.
+ * - `unsorted`: it is a lazy union, whose operands are enumerated one after the other.
+ */
 export type SetForm = 'listed' | 'interval' | 'described' | 'unsorted';
 
 const described: ReadonlySet<string> = new Set([
@@ -17,12 +23,12 @@ const described: ReadonlySet<string> = new Set([
 
 const isSpelt = (form: SetForm): boolean => form === 'listed' || form === 'interval';
 
-/** Of several the one of which least is known. */
+/** Returns the least explicit of several forms. */
 const worst = (forms: readonly SetForm[]): SetForm =>
   (['unsorted', 'described', 'interval'] as const).find((each) => forms.includes(each)) ?? 'listed';
 
 class Forms {
-  /** By id, of the parameters of the operators that were gone into. */
+  /** The forms of the arguments of the operators entered so far, by parameter id. */
   readonly #given = new Map<string, SetForm>();
   readonly #underWay = new Set<string>();
 
@@ -90,7 +96,7 @@ class Forms {
     return isSpelt(form) ? 'listed' : form;
   }
 
-  /** Of `{A, B}` and `{A(x) : x \in S}`. */
+  /** Returns the form of the elements of `{A, B}` or `{A(x) : x \in S}`. */
   #ofElements(sets: Term | undefined): SetForm {
     const isWritten = sets?.kind === 'builtin' || sets?.kind === 'binding';
     if (!isWritten || !['$SetEnumerate', '$SetOfAll'].includes(sets.name)) return 'listed';
@@ -98,5 +104,5 @@ class Forms {
   }
 }
 
-/** What comes from a state, or from outside of the term, counts as listed. */
+/** A set that comes from a state, or from outside the term, counts as listed. */
 export const formOf = (term: Term, declared: Declared): SetForm => new Forms(declared).of(term);

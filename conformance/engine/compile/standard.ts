@@ -1,4 +1,5 @@
-// The operators of TLA+'s standard modules, whose definitions there say nothing that could be evaluated.
+// Compiles the operators of TLA+'s standard modules, whose definitions are placeholders that cannot
+// be evaluated.
 
 import type { Span } from '../../spec/syntax.ts';
 import { replacementPrefix } from '../../tlc/javaDefinitions.ts';
@@ -25,7 +26,7 @@ const arithmetic: Readonly<Record<string, string>> = {
   '-.': 'negative',
 };
 
-/** By module and name, the function of the engine's values. */
+/** The runtime function that implements each operator, by module and operator name. */
 const functions: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   Naturals: arithmetic,
   Integers: arithmetic,
@@ -39,7 +40,7 @@ const functions: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     SelectSeq: 'selectSequence',
     Seq: 'sequencesOver',
   },
-  // The other operators of Bags mean what their definitions say.
+  // The other operators of Bags are compiled from their definitions.
   Bags: {
     IsABag: 'isBag',
     BagIn: 'bagHas',
@@ -50,11 +51,11 @@ const functions: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   },
   FiniteSets: { Cardinality: 'cardinality', IsFiniteSet: 'isFinite' },
   TLC: {
-    ':>': 'onePair',
-    '@@': 'joined',
+    ':>': 'singletonFunction',
+    '@@': 'mergeFunctions',
     Permutations: 'permutations',
-    TLCEval: 'same',
-    ToString: 'shown',
+    TLCEval: 'identity',
+    ToString: 'toTlaString',
   },
 };
 
@@ -90,7 +91,10 @@ const placeholderModules = new Set([
 
 type Write = (c: Compiler, args: readonly Term[], scope: Scope) => string;
 
-/** Operators of module TLC that are no plain functions of values. The engine prints nothing. */
+/**
+ * Operators of module TLC that are not plain functions of values. Without a host, the engine prints
+ * nothing.
+ */
 const special: Readonly<Record<string, Write>> = {
   Assert: asserted,
   Print: (c, [out, value], scope) => `(${c.value(out!, scope)}, ${c.value(value!, scope)})`,
@@ -116,7 +120,9 @@ function isPlaceholder({ name, module, params }: Operator): boolean {
   return name === ownName(name) ? params.length === arity : params.length >= arity;
 }
 
-/** Its definition is a placeholder, and the engine has no pure function for it. */
+/**
+ * Whether the operator's definition is a placeholder, and the engine has no pure function for it.
+ */
 export const isJavaOnly = (operator: Operator): boolean =>
   (placeholderModules.has(operator.module) || isPlaceholder(operator)) &&
   !isStandard(operator.name, operator.module);
@@ -141,17 +147,20 @@ function hostCall(
   if (qualified in hostOperators)
     return `host.call('${qualified}', ${[...args.map((each) => c.value(each, scope)), scope.isNext].join(', ')})`;
   if (qualified === 'VectorClocks.CausalOrder') return `causalOrder(${operands(c, args, scope)})`;
-  // There is no TLC to turn to, so an operator is refused only if it is evaluated.
+  // There is no fallback to TLC here, so an unsupported operator fails only if it is evaluated.
   return isJavaOnly(operator)
-    ? `refuse(${c.literal(string(`${ownName(name)} of module ${module}`))})`
+    ? `throwUnsupported(${c.literal(string(`${ownName(name)} of module ${module}`))})`
     : undefined;
 }
 
-/** Nat, Int, Seq(S). */
+/** Whether the operator is Nat, Int or Seq. */
 export const isEndlessSet = ({ name, module }: Operator): boolean =>
   `${module}.${ownName(name)}` in values || (module === 'Sequences' && ownName(name) === 'Seq');
 
-/** Undefined: it is defined like any other. */
+/**
+ * Compiles a call of a standard operator. Returns undefined if it must be compiled from its
+ * definition.
+ */
 export function standardOperator(
   c: Compiler,
   operator: Operator,
@@ -202,5 +211,5 @@ function lambda(
 
 function asserted(c: Compiler, [condition, message]: readonly Term[], scope: Scope): string {
   const told = c.later(() => c.value(message!, scope));
-  return `asserted(${c.truth(condition!, scope)}, ${told})`;
+  return `checkAssert(${c.truth(condition!, scope)}, ${told})`;
 }

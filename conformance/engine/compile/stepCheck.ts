@@ -1,5 +1,7 @@
-// Compiles the check whether a given step is one of Next, and of which action, or else which conjuncts
-// are false. A step passes if and only if the search for successors would find it.
+// Compiles the check of a given step against Next. It finds the action that allows the step, or
+// else the conjuncts that are false.
+//
+// Invariant: a step passes if and only if the search for successors would find it.
 
 import type { Span } from '../../spec/syntax.ts';
 import type { Operator, Parameter, Term } from '../term.ts';
@@ -15,9 +17,9 @@ export class StepCheckCompiler {
   readonly #c: Compiler;
   readonly #unchanged: UnchangedAnalysis;
   readonly leaves: Leaf[] = [];
-  /** Skips actions that leave a changed variable unchanged. */
+  /** Whether to skip actions that leave a changed variable unchanged. */
   #prunes = false;
-  /** By id of a name, the variables by whose changes its loop is narrowed already. */
+  /** By the id of a bound name, the variables whose changes have already narrowed its loop. */
   readonly #narrowedBy = new Map<string, number>();
 
   constructor(c: Compiler) {
@@ -31,10 +33,11 @@ export class StepCheckCompiler {
   }
 
   /**
-   * Writes what returns the arguments of the first action that allows the step; `tried` is its leaf.
-   * `only`, if given, says by leaf which count.
+   * Writes code that returns the arguments of the first action that allows the step, and leaves
+   * that action's leaf number in `tried`. The optional array `only` selects the leaves that may
+   * match.
    */
-  allowing(term: Term, scope: Scope): void {
+  writeMatch(term: Term, scope: Scope): void {
     this.#prunes = true;
     this.#walk(term, scope, (leaf, inside, args) => {
       const { code } = this.#c;
@@ -43,7 +46,7 @@ export class StepCheckCompiler {
         // Set first, so that an evaluation error can name its action.
         code.add(`tried = ${number};`);
         const truth = this.#c.truth(leaf, inside);
-        // Behind a guard that is false arguments may have no value.
+        // The arguments are evaluated last, because they may have no value if a guard is false.
         code.block(`if ((${truth}) && (only === undefined || only[${number}]))`, () => {
           code.add(`return [${args().join(', ')}];`);
         });
@@ -51,7 +54,10 @@ export class StepCheckCompiler {
     });
   }
 
-  /** Skips a call if the step changes a variable at an index other than its argument. */
+  /**
+   * Returns an `if` that skips a call if the step changes a variable at an index other than its
+   * argument.
+   */
   #unlessElsewhere(leaf: Term, scope: Scope): string {
     const tests = (isCall(leaf) ? leaf.args : []).flatMap((arg) => {
       if (arg.kind !== 'parameter') return [];
@@ -59,12 +65,15 @@ export class StepCheckCompiler {
       const there = this.#changedOnlyAt(arg.id, leaf, scope);
       return there === 0 || named?.kind !== 'value' || this.#narrowedBy.get(arg.id) === there
         ? []
-        : [`!places.elsewhere(${there}, ${named.js})`];
+        : [`!changedKeys.changedElsewhere(${there}, ${named.js})`];
     });
     return tests.length === 0 ? '' : `if (${tests.join(' && ')})`;
   }
 
-  /** The variables that an action changes at most at the value of a name, if it takes that as an argument. */
+  /**
+   * Returns the variables that an action can change only at the index that the bound name `id`
+   * gives. The name must be an argument of the action.
+   */
   #changedOnlyAt(id: string, action: Term, scope: Scope): number {
     if (!this.#prunesIn(scope) || !isCall(action)) return 0;
     const { operator, args } = action;
@@ -73,23 +82,26 @@ export class StepCheckCompiler {
     return this.#unchanged.byArgument(operator, at) & ~this.#unchanged.by(action);
   }
 
-  /** Writes `short(leaf, arguments, which conjuncts hold)` for each action with each of its arguments. */
-  refusing(term: Term, scope: Scope): void {
+  /**
+   * Writes a call `report(leaf, arguments, which conjuncts hold)` for each action and each list of
+   * arguments.
+   */
+  writeExplanation(term: Term, scope: Scope): void {
     const { code } = this.#c;
     this.#walk(term, scope, (leaf, inside, args) => {
       const spans: Span[] = [];
       const number = this.#leaf(leaf, spans);
       const held = code.fresh('h');
       code.add(`const ${held} = [];`);
-      // Behind a guard that is false others may have no value.
-      code.add(`attempted(() => {`);
+      // Errors are ignored, because the conjuncts after a false guard may have no value.
+      code.add(`falseOnError(() => {`);
       this.#conjuncts(leaf, inside, held, spans);
       code.add('return true;\n});');
       const given = code.fresh('m');
       code.add(`const ${given} = [];`);
-      code.add('attempted(() => {');
+      code.add('falseOnError(() => {');
       code.add(`${given}.push(${args().join(', ')});\nreturn true;\n});`);
-      code.add(`short(${number}, ${given}, ${held});`);
+      code.add(`report(${number}, ${given}, ${held});`);
     });
   }
 
@@ -113,10 +125,13 @@ export class StepCheckCompiler {
     if (term.kind === 'builtin' && term.name === '$Case' && term.args.length > 1)
       return this.#conjuncts(branches(term.args), scope, held, spans);
     spans.push(term.span);
-    code.add(`${held}.push(attempted(${this.#c.later(() => this.#c.truth(term, scope))}));`);
+    code.add(`${held}.push(falseOnError(${this.#c.later(() => this.#c.truth(term, scope))}));`);
   }
 
-  /** For `\E m \in msgs : ...`: whether the set has an element, then the conjuncts for the one that gets furthest. */
+  /**
+   * For `\E m \in msgs : ...`, records whether the set has an element, and then the conjuncts for
+   * the element that satisfies the longest prefix of them.
+   */
   #ofNearest(
     term: Extract<Term, { kind: 'binding' }>,
     scope: Scope,
@@ -126,19 +141,22 @@ export class StepCheckCompiler {
     const { code } = this.#c;
     spans.push(term.span);
     const [before, best] = [spans.length, code.fresh('h')];
-    code.add(`let ${best};\nattempted(() => {`);
+    code.add(`let ${best};\nfalseOnError(() => {`);
     each(this.#c, term.binders, scope, (inside) => {
       const own = code.fresh('h');
-      code.add(`const ${own} = [];\nattempted(() => {`);
+      code.add(`const ${own} = [];\nfalseOnError(() => {`);
       this.#conjuncts(term.args[0]!, inside, own, spans);
-      code.add(`return true;\n});\n${best} = further(${own}, ${best});`);
+      code.add(`return true;\n});\n${best} = longerTruePrefix(${own}, ${best});`);
     });
     code.add(`return true;\n});\n${held}.push(${best} !== undefined);`);
     const count = spans.length - before;
     code.add(`for (let i = 0; i < ${count}; i++) ${held}.push(${best}?.[i] === true);`);
   }
 
-  /** For an IF: whether its condition has a value, then the conjuncts of the branch that is taken. */
+  /**
+   * For an IF, records whether its condition has a value, and then the conjuncts of the branch that
+   * is taken.
+   */
   #ofBranch(
     [condition, yes, no]: readonly Term[],
     scope: Scope,
@@ -148,7 +166,7 @@ export class StepCheckCompiler {
     const { code } = this.#c;
     const is = code.fresh('q');
     spans.push(condition!.span);
-    code.add(`let ${is};\nattempted(() => {`);
+    code.add(`let ${is};\nfalseOnError(() => {`);
     code.add(`${is} = ${this.#c.truth(condition!, scope)};\nreturn true;\n});`);
     code.add(`${held}.push(${is} !== undefined);`);
     for (const [branch, wanted] of [
@@ -164,7 +182,7 @@ export class StepCheckCompiler {
     }
   }
 
-  /** Whether the operator can be inlined. */
+  /** Whether the operator is an action that can be inlined. */
   #isOpen(operator: Operator, scope: Scope): boolean {
     const { declared, analysis, calls } = this.#c;
     const isOwn = !declared.operators.has(operator.id) && !declared.values.has(operator.id);
@@ -174,9 +192,9 @@ export class StepCheckCompiler {
     );
   }
 
-  /** Under an INSTANCE a variable may stand for another one. */
-  #prunesIn({ given }: Scope): boolean {
-    return this.#prunes && given === undefined;
+  /** Nothing is skipped under an INSTANCE, where a variable may be substituted by another. */
+  #prunesIn({ substitution }: Scope): boolean {
+    return this.#prunes && substitution === undefined;
   }
 
   #unlessChanged(term: Term, scope: Scope): string {
@@ -202,7 +220,7 @@ export class StepCheckCompiler {
       const narrowed = ({ id }: Parameter, items: string): string => {
         const there = this.#changedOnlyAt(id, body, scope);
         this.#narrowedBy.set(id, there);
-        return there === 0 ? items : `places.among(${there}, ${items})`;
+        return there === 0 ? items : `changedKeys.narrow(${there}, ${items})`;
       };
       const write = (inside: Scope): void => this.#walk(body, inside, leaf);
       return eachAmong(this.#c, term.binders, scope, { narrowed, write });
@@ -221,7 +239,7 @@ export class StepCheckCompiler {
 const isGroup = ({ name, body }: Operator): boolean =>
   groups(body) && !(body.kind === 'instance' && name.includes('!'));
 
-/** A CASE as nested IFs, which are false if no arm applies. */
+/** Rewrites a CASE as nested IFs, which are false if no arm applies. */
 function branches([pair, ...others]: readonly Term[]): Term {
   const { span } = pair!;
   const [condition, value] = (pair as Extract<Term, { kind: 'builtin' }>).args;

@@ -1,6 +1,11 @@
-// The next-state relation as a search: every way to make it true, as TLC goes through them. Invariants: a primed
-// variable takes the value of the first conjunct that says `x' = e` or `x' \in S`, and later ones are tests; what is
-// true in two ways gives two steps.
+// Compiles an initial predicate or next-state relation to a backtracking search that enumerates its
+// solutions as TLC does. The code is written in continuation-passing style: `then` writes whatever
+// follows a conjunct that holds.
+//
+// Invariants:
+// - The first conjunct of the form `x' = e` or `x' \in S` assigns a primed variable, and later ones
+//   only test it.
+// - A formula that holds in two ways yields two steps.
 
 import { UnsupportedError } from '../refused.ts';
 import type { Operator, Term } from '../term.ts';
@@ -15,83 +20,92 @@ import { refusePlaceholder } from './standard.ts';
 
 type Then = () => void;
 
-/** Within an operator that the search goes into. */
+/** Returns the scope for the body of an operator that the search enters. */
 const inside = (scope: Scope): Scope => ({ ...bare(scope), isSearching: true });
 
-/** The variable of the root module that a substituted expression is, if it is one. */
-function rootVariable(term: Term, given: Given | undefined): string | undefined {
+/**
+ * Returns the id of the root module's variable that a term resolves to through substitutions, if
+ * any.
+ */
+function rootVariable(term: Term, substitution: Given | undefined): string | undefined {
   if (term.kind !== 'variable') return undefined;
-  const by = given?.terms.get(term.id);
-  return by === undefined ? term.id : rootVariable(by, given!.scope.given);
+  const by = substitution?.terms.get(term.id);
+  return by === undefined ? term.id : rootVariable(by, substitution!.scope.substitution);
 }
 
 /** ENABLED ranges over the variables of its own module, so it commutes only with a renaming. */
 function isRenaming(c: Compiler, { terms, scope }: Given): boolean {
   const targets = [...terms]
     .filter(([id]) => c.isVariable(id))
-    .map(([, by]) => rootVariable(by, scope.given));
+    .map(([, by]) => rootVariable(by, scope.substitution));
   return !targets.includes(undefined) && new Set(targets).size === targets.length;
 }
 
-/** Whether there is a step at all, from the state that the scope speaks of. */
+/** Compiles `ENABLED action`: whether the action has any step from the scope's state. */
 export function enabled(c: Compiler, action: Term, scope: Scope): string {
-  if (scope.given !== undefined && !isRenaming(c, scope.given)) {
-    // Only when it is evaluated: an oracle never evaluates the cfg's invariants.
+  if (scope.substitution !== undefined && !isRenaming(c, scope.substitution)) {
+    // This fails at run time, not now, because an oracle never evaluates the cfg's invariants.
     const { module, line } = action.span;
     const what = `ENABLED under an INSTANCE that does more than rename variables (${module}.tla:${line})`;
-    return `refuse(${c.literal(string(what))})`;
+    return `throwUnsupported(${c.literal(string(what))})`;
   }
   const { code } = c;
   const [is, before] = [code.fresh('q'), code.fresh('h')];
   code.add(`let ${is} = false;`);
-  code.add(`const ${before} = leave(${scope.isNext});`);
+  code.add(`const ${before} = saveState(${scope.isNext});`);
   code.block('try', () => new Steps(c, `${is} = true;`).all(action, withinEnabled(scope)));
-  code.add(`finally { comeBack(${before}); }`);
+  code.add(`finally { restoreState(${before}); }`);
   return is;
 }
 
 const nextValues = (c: Compiler): string =>
   `[${[...c.declared.variables.values()].map((i) => `n${i}`).join(', ')}]`;
 
-/** Names an array of the next states, perhaps partial, that `A \cdot B` allows. */
+/**
+ * Returns a variable that holds the array of next states, possibly partial, that `A \cdot B`
+ * allows.
+ */
 export function composed(c: Compiler, [first, second]: readonly Term[], scope: Scope): string {
-  if (!c.hasHost || scope.isNext || (scope.given !== undefined && !isRenaming(c, scope.given)))
+  if (!c.hasHost || scope.isNext || (scope.substitution !== undefined && !isRenaming(c, scope.substitution)))
     throw new UnsupportedError('\\cdot', first!.span);
   const { code, declared } = c;
-  const [middles, ends, before] = [code.name('[]'), code.name('[]'), code.name('leave(false)')];
-  const given = code.name(`${before}.slice(${declared.variables.size})`);
+  const [middles, ends, before] = [code.toVariable('[]'), code.toVariable('[]'), code.toVariable('saveState(false)')];
+  const given = code.toVariable(`${before}.slice(${declared.variables.size})`);
   // As in TLC, A need not mention a variable whose next value is already known.
   const middle = [...declared.variables.values()].map(
-    (i) => `n${i} ?? (${given}[${i}] === undefined ? lacks(${i}) : s${i})`,
+    (i) => `n${i} ?? (${given}[${i}] === undefined ? throwUnassigned(${i}) : s${i})`,
   );
   code.block('try', () => {
     new Steps(c, `${middles}.push([${middle.join(', ')}]);`).all(first!, withinEnabled(scope));
     code.block(`for (const middle of ${middles})`, () => {
-      code.add(`comeBack([...middle, ...${given}]);`);
+      code.add(`restoreState([...middle, ...${given}]);`);
       new Steps(c, `${ends}.push(${nextValues(c)});`).completions(
         second!,
         withinEnabled({ ...scope, isNext: true }),
       );
     });
   });
-  code.add(`finally { comeBack(${before}); }`);
+  code.add(`finally { restoreState(${before}); }`);
   return ends;
 }
 
 export class Steps {
   readonly #c: Compiler;
   readonly #functions = new Map<string, string>();
-  /** Where a step is whole: nothing is left to be made true. */
+  /** The final continuation, which is reached when all conjuncts hold. */
   readonly #found: Then;
   readonly #isInner: boolean;
   readonly #isInOrder: boolean;
   readonly #guards: Guards | undefined;
   readonly #probes: Instrumentation | undefined;
 
-  /** Variables that have no next value yet, for certain. */
+  /** The variables that are certain to have no next value yet. */
   #open: ReadonlySet<number>;
 
-  /** Steps within an expression end in a line of their own there. */
+  /**
+   * `inner` is set for a search inside an expression, such as ENABLED. It is the statement to run
+   * for each step.
+   */
   constructor(c: Compiler, inner?: string, guards?: Guards, probes?: Instrumentation) {
     this.#probes = probes;
     this.#c = c;
@@ -109,25 +123,31 @@ export class Steps {
     this.#open = before;
   }
 
-  /** Writes what calls `found` once for each way. An initial predicate speaks of the next state alone. */
+  /**
+   * Writes code that calls `found` once for each solution. An initial predicate is compiled as if
+   * it were primed.
+   */
   all(term: Term, scope: Scope): void {
     this.#take(term, scope, this.#found);
   }
 
-  /** Like `all`, where some variables may have their values already. */
+  /** Like `all`, but some variables may already have their next values. */
   completions(term: Term, scope: Scope): void {
     this.#with(new Set(), () => this.all(term, scope));
   }
 
-  /** The variable that a term names, in the state that is looked for. */
+  /**
+   * Returns the index of the variable if the term denotes its next value, and can therefore be
+   * assigned.
+   */
   #wanted(term: Term, scope: Scope): number | undefined {
     if (term.kind === 'builtin' && term.name === "'" && !scope.isNext)
       return this.#wanted(term.args[0]!, { ...scope, isNext: true });
     if (term.kind === 'parameter') return this.#wantedBy(scope.names.get(term.id), scope);
     if (!scope.isNext) return undefined;
     if (term.kind === 'variable') {
-      const by = scope.given?.terms.get(term.id);
-      if (by !== undefined) return this.#wanted(by, { ...scope.given!.scope, isNext: true });
+      const by = scope.substitution?.terms.get(term.id);
+      if (by !== undefined) return this.#wanted(by, { ...scope.substitution!.scope, isNext: true });
       return this.#c.declared.variables.get(term.id);
     }
     if (term.kind !== 'call' || term.args.length > 0 || scope.names.has(term.operator.id))
@@ -139,9 +159,9 @@ export class Steps {
 
   /** An argument may name the variable: `Bump(v) == v' = v + 1`. */
   #wantedBy(named: Named | undefined, scope: Scope): number | undefined {
-    if (named === undefined || named.kind === 'operator' || named.of === undefined)
+    if (named === undefined || named.kind === 'operator' || named.source === undefined)
       return undefined;
-    return this.#wanted(named.of.term, { ...named.of.scope, isNext: scope.isNext });
+    return this.#wanted(named.source.term, { ...named.source.scope, isNext: scope.isNext });
   }
 
   #take(term: Term, scope: Scope, then: Then): void {
@@ -151,7 +171,7 @@ export class Steps {
 
   #search(term: Term, scope: Scope, then: Then): void {
     const { places, code } = this.#c;
-    if (places !== undefined) code.add(`near = ${places.push(term.span) - 1};`);
+    if (places !== undefined) code.add(`lastPosition = ${places.push(term.span) - 1};`);
     if (term.kind === 'call') return this.#call(term, scope, then);
     if (term.kind === 'parameter') return this.#given(term, scope, then);
     if (term.kind === 'constant') return this.#constant(term, scope, then);
@@ -175,9 +195,9 @@ export class Steps {
   #constant(term: Extract<Term, { id: string }>, scope: Scope, then: Then): void {
     const { code, calls, declared } = this.#c;
     const { id, args, span } = term;
-    const by = scope.given?.terms.get(id);
+    const by = scope.substitution?.terms.get(id);
     if (by?.kind === 'operator') {
-      const outside = { ...scope.given!.scope, isNext: scope.isNext, isSearching: true };
+      const outside = { ...scope.substitution!.scope, isNext: scope.isNext, isSearching: true };
       return code.block('', () =>
         this.#take(by.operator.body, calls.entered(by.operator, args, scope, outside), then),
       );
@@ -187,7 +207,7 @@ export class Steps {
     return this.#call({ kind: 'call', operator, args, span }, scope, then);
   }
 
-  /** An action, or an operator that makes one, may be an argument. */
+  /** Searches a parameter, whose argument may be an action or an operator that returns one. */
   #given(
     term: Extract<Term, { id: string; args: readonly Term[] }>,
     scope: Scope,
@@ -205,9 +225,9 @@ export class Steps {
         this.#take(operator.body, calls.entered(operator, term.args, scope, within), then),
       );
     }
-    if (named?.of === undefined || !this.#speaksOfNext(term, scope))
+    if (named?.source === undefined || !this.#speaksOfNext(term, scope))
       return this.#test(term, scope, then);
-    return this.#take(named.of.term, { ...named.of.scope, ...searching }, then);
+    return this.#take(named.source.term, { ...named.source.scope, ...searching }, then);
   }
 
   #test(term: Term, scope: Scope, then: Then): void {
@@ -271,7 +291,7 @@ export class Steps {
   #composed(actions: readonly Term[], scope: Scope, then: Then): void {
     const { code } = this.#c;
     const next = nextValues(this.#c);
-    const before = code.name(next);
+    const before = code.toVariable(next);
     code.block(`for (${next} of ${composed(this.#c, actions, scope)})`, () =>
       this.#with(new Set(), then),
     );
@@ -282,7 +302,7 @@ export class Steps {
     return speaksOfNext(this.#c.level(term, scope), scope);
   }
 
-  /** All elements, one after the other. */
+  /** Searches `\A` as the conjunction of its body over all elements. */
   #forall(term: Extract<Term, { kind: 'binding' }>, scope: Scope, then: Then): void {
     const { code } = this.#c;
     const [set, next, i, x] = ['t', 'g', 'i', 'x'].map((letter) => code.fresh(letter));
@@ -307,12 +327,12 @@ export class Steps {
     this.#take(first, scope, () => this.#each(others, scope, then));
   }
 
-  /** Several ways to go on to one place: it is written once. */
+  /** Emits a continuation once, as a closure, so that several branches can share it. */
   #once(then: Then, write: (then: Then) => void): void {
     if (then === this.#found) return write(then);
     const { code } = this.#c;
     const name = code.fresh('g');
-    // By then each way may have given values to others.
+    // The branches may have assigned different variables, so none is known to be unassigned.
     code.block(`const ${name} = () =>`, () => this.#with(new Set(), then));
     write(() => code.add(`${name}();`));
   }
@@ -339,7 +359,7 @@ export class Steps {
 
   #cases([first, ...others]: readonly Term[], scope: Scope, then: Then): void {
     const { code } = this.#c;
-    if (first?.kind !== 'builtin') return code.add('noCase();');
+    if (first?.kind !== 'builtin') return code.add('throwNoCaseArm();');
     const [condition, value] = first.args;
     if (condition!.kind === 'string') return this.#take(value!, scope, then);
     this.#if(
@@ -349,7 +369,7 @@ export class Steps {
     );
   }
 
-  /** The variable takes the value, or has it already. */
+  /** Assigns the variable's next value, or compares with it if it is already assigned. */
   #bind(variable: number, js: string, then: Then): void {
     const { code } = this.#c;
     if (this.#open.has(variable)) {
@@ -357,7 +377,7 @@ export class Steps {
       this.#with(new Set([...this.#open].filter((each) => each !== variable)), then);
       return code.add(`n${variable} = undefined;`);
     }
-    const [value, old] = [code.name(js), code.fresh('w')];
+    const [value, old] = [code.toVariable(js), code.fresh('w')];
     code.add(`const ${old} = n${variable};`);
     code.add(`if (${old} === undefined) n${variable} = ${value};`);
     code.block(`if (${old} === undefined || equal(${old}, ${value}))`, then);
@@ -375,7 +395,7 @@ export class Steps {
     if (variable === undefined) return this.#test(term, scope, then);
     const { code } = this.#c;
     this.#once(then, (next) => {
-      const set = code.name(this.#c.value(term.args[1]!, scope));
+      const set = code.toVariable(this.#c.value(term.args[1]!, scope));
       code.block(`if (n${variable} !== undefined)`, () => {
         code.block(`if (isIn(n${variable}, ${set}))`, next);
       });
@@ -426,7 +446,7 @@ export class Steps {
     const isWhole =
       named === undefined &&
       operator.params.every(({ arity }) => arity === 0) &&
-      scope.given?.isLocal !== true &&
+      scope.substitution?.isLocal !== true &&
       !calls.primesState(operator, args, scope) &&
       !args.some((arg) => this.#speaksOfNext(arg, scope)) &&
       !args.some((arg) => this.#wanted(arg, { ...scope, isNext: true }) !== undefined);
@@ -445,21 +465,24 @@ export class Steps {
     this.#function(operator, args, scope);
   }
 
-  /** An operator that ends steps is a function of its own: short ones are fast. */
+  /**
+   * Compiles an action in tail position to a function of its own, because V8 optimizes short
+   * functions better.
+   */
   #function(operator: Operator, args: readonly Term[], scope: Scope): void {
     const { code, calls } = this.#c;
     const entered = calls.entered(operator, args, scope, inside(scope));
     const given = operator.params.map(({ id }) => entered.names.get(id) as Named & { js: string });
     const modes = given.map((each) => ('isRigid' in each ? `${each.kind} ${each.isRigid}` : ''));
     const isOpen = this.#open.size === this.#c.declared.variables.size;
-    const key = [operator.id, scope.isNext, scope.given?.key, isOpen, ...modes].join('|');
+    const key = [operator.id, scope.isNext, scope.substitution?.key, isOpen, ...modes].join('|');
     let name = this.#functions.get(key);
     if (name === undefined) {
       const own = (name = code.fresh('A'));
       this.#functions.set(key, own);
       const params = given.map(() => code.fresh('a'));
       const names = given.map((each, i): [string, Named] => {
-        const { of: _, ...rest } = { of: undefined, ...each };
+        const { source: _, ...rest } = { source: undefined, ...each };
         return [operator.params[i]!.id, { ...rest, js: params[i]! } as Named];
       });
       code.functionNamed(own, params, () =>

@@ -36,12 +36,14 @@ const connectives: Readonly<Record<string, (...parts: string[]) => string>> = {
 function atom(c: Compiler, term: Term, scope: Scope): string {
   const isEnabled = term.kind === 'builtin' && term.name === 'ENABLED';
   const isAction = !isEnabled && c.level(term, scope).mayPrime;
-  return c.code.name(
+  return c.code.toVariable(
     `atoms.push({ isAction: ${isAction}, holds: ${c.later(() => c.truth(term, scope))} }) - 1`,
   );
 }
 
-/** A name that is evaluated at each use, because it may differ between states. */
+/**
+ * Binds a name that is evaluated again at each use, because its value may differ between states.
+ */
 const byName = (operator: Operator, scope: Scope): Named => ({ kind: 'operator', operator, scope });
 
 function called(c: Compiler, term: Extract<Term, { kind: 'call' }>, scope: Scope): string {
@@ -69,7 +71,7 @@ function quantified(c: Compiler, term: Extract<Term, { kind: 'binding' }>, scope
   const combine = { $BoundedForall: and, $BoundedExists: or }[term.name];
   if (!combine || term.binders.some(({ domain }) => domain && c.level(domain, scope).readsState))
     throw new UnsupportedError('such a quantifier in a temporal formula', term.span);
-  const parts = c.code.name('[]');
+  const parts = c.code.toVariable('[]');
   each(c, term.binders, scope, (inside) =>
     c.code.add(`${parts}.push(${temporalFormula(c, term.args[0]!, inside)});`),
   );

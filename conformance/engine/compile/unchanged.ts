@@ -1,12 +1,13 @@
-// Finds the variables that every step of an action leaves unchanged, or changes only at the index that
-// an argument gives. A step that changes more is not a step of that action. In doubt, a variable is omitted.
+// Finds the variables that every step of an action leaves unchanged, or changes only at the index
+// that an argument gives. A step that changes anything more cannot be a step of that action. The
+// analysis is conservative: it omits a variable if it cannot decide.
 
 import type { Operator, Term } from '../term.ts';
 import { variableBit, volatileBit } from '../variableBit.ts';
 import type { Compiler } from './compiler.ts';
 import type { Given, Scope } from './scope.ts';
 
-/** Further variables share one bit, which says nothing about any one of them. */
+/** Variables beyond this number share one bit, so they are never reported as unchanged. */
 const bitsMax = 30;
 
 /** The value of an arm of a CASE. */
@@ -22,7 +23,7 @@ type Find = (body: Term, param: string | undefined) => number;
 
 export class UnchangedAnalysis {
   readonly #c: Compiler;
-  /** Results by operator and parameter. A recursive call finds 0. */
+  /** Caches, keyed by operator and parameter. A recursive call gets 0. */
   readonly #actions = new Map<string, number>();
   readonly #names = new Map<string, number>();
   readonly #values = new Map<string, number>();
@@ -31,7 +32,10 @@ export class UnchangedAnalysis {
     this.#c = c;
   }
 
-  /** A bit for each unchanged variable, none under an INSTANCE. They may change at the index `at`. */
+  /**
+   * Returns a bit mask of the variables that an action leaves unchanged, or 0 under an INSTANCE. If
+   * `at` is the id of a parameter, the variables may change at that index.
+   */
   by(term: Term | undefined, at?: string): number {
     if (term === undefined) return 0;
     if (term.kind === 'let') return this.by(term.body, at);
@@ -68,7 +72,10 @@ export class UnchangedAnalysis {
     return size <= bitsMax && this.by(action) === 2 ** size - 1;
   }
 
-  /** The variables that an action changes at most at the index that this argument gives. */
+  /**
+   * Returns the variables that an action leaves unchanged, except at the index that this argument
+   * gives.
+   */
   byArgument(operator: Operator, index: number): number {
     const param = operator.params[index];
     return param === undefined || param.arity > 0 ? 0 : this.by(operator.body, param.id);
@@ -100,7 +107,7 @@ export class UnchangedAnalysis {
     return index !== undefined && index < bitsMax ? variableBit(index) : 0;
   }
 
-  /** The bits of a variable or a tuple of variables, possibly behind a definition. */
+  /** Returns the bits of a variable or a tuple of variables, possibly behind a definition. */
   #named(term: Term | undefined): number {
     if (term?.kind === 'variable') return this.#bitOf(term.id);
     if (term?.kind === 'call' && term.args.length === 0)
@@ -109,14 +116,14 @@ export class UnchangedAnalysis {
     return term.args.reduce((bits, each) => bits | this.#named(each), 0);
   }
 
-  /** The bit of a primed variable. */
+  /** Returns the bit of a primed variable, or 0 for any other term. */
   #next(term: Term | undefined): number {
     if (term?.kind !== 'builtin' || term.name !== "'") return 0;
     const [variable] = term.args;
     return variable?.kind === 'variable' ? this.#bitOf(variable.id) : 0;
   }
 
-  /** The variable that a value equals, except at the index `at`. */
+  /** Returns the bit of the variable that the term equals everywhere except at the index `at`. */
   #only(term: Term | undefined, at: string): number {
     if (term?.kind === 'variable') return this.#bitOf(term.id);
     if (term?.kind === 'call')
@@ -138,24 +145,24 @@ export class UnchangedAnalysis {
 }
 
 /** Whether every variable of the root module stands for itself. */
-const isIdentity = (c: Compiler, given: Given | undefined): boolean =>
-  given === undefined ||
+const isIdentity = (c: Compiler, substitution: Given | undefined): boolean =>
+  substitution === undefined ||
   ([...given.terms].every(
     ([id, by]) => !c.declared.variables.has(id) || (by.kind === 'variable' && by.id === id),
   ) &&
-    isIdentity(c, given.scope.given));
+    isIdentity(c, substitution.scope.substitution));
 
 /**
  * A cheap condition that holds whenever the disjunct does, if there is one. It speeds up the refinement
  * property of a trace spec, which evaluates the whole of Next on every step.
  */
 export function frameCondition(c: Compiler, disjunct: Term, scope: Scope): string | undefined {
-  if (!c.hasHost || scope.isNext || !isIdentity(c, scope.given)) return undefined;
+  if (!c.hasHost || scope.isNext || !isIdentity(c, scope.substitution)) return undefined;
   const { primes, variables } = c.analysis.needs(disjunct);
   if (!primes || (variables & volatileBit) !== 0) return undefined;
   const unchanged = new UnchangedAnalysis(c).by(disjunct);
   const tests = [...c.declared.variables.values()]
     .filter((i) => (unchanged & variableBit(i)) !== 0)
-    .map((i) => `!differ(s${i}, n${i} ?? s${i})`);
+    .map((i) => `!hashesDiffer(s${i}, n${i} ?? s${i})`);
   return tests.length === 0 ? undefined : tests.join(' && ');
 }

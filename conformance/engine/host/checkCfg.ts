@@ -3,7 +3,10 @@ import { checkCfg as checkNames } from '../../spec/checkCfg.ts';
 import type { SpecSyntax } from '../../spec/syntax.ts';
 import { UnsupportedError } from '../refused.ts';
 
-/** Where the engine decides alone, it must not check a different model from the one that TLC would. */
+/**
+ * Rejects a cfg that the engine might interpret differently from TLC, for runs in which TLC does
+ * not check the result.
+ */
 export function checkCfg(cfg: Cfg, syntax: SpecSyntax): void {
   checkNames(cfg, syntax);
   const inRoot = cfg.constants.filter(({ module }) => module === undefined);

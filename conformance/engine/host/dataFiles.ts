@@ -17,7 +17,10 @@ export function linesOf(text: string): string[] {
   return lines.at(-1) === '' ? lines.slice(0, -1) : lines;
 }
 
-/** Opening a pipe or a device could block for ever. */
+/**
+ * Runs a file operation on regular files only, because opening a pipe or a device could block for
+ * ever.
+ */
 function withFile<T>(verb: string, path: string, use: () => T): T {
   try {
     if (statSync(path, { throwIfNoEntry: false })?.isFile() === false)
@@ -29,7 +32,7 @@ function withFile<T>(verb: string, path: string, use: () => T): T {
 }
 
 export class DataFiles {
-  /** By absolute path; undefined if the file is missing. */
+  /** The contents of the files read so far, by absolute path. Undefined for a missing file. */
   readonly texts = new Map<string, string | undefined>();
   readonly written = new Set<string>();
   readonly #lineCounts = new Map<string, number>();
@@ -59,7 +62,7 @@ export class DataFiles {
     throw new EvaluationError(`cannot read ${[...tried].join(' or ')}: no such file`);
   }
 
-  /** Unlike `read`, this follows the spec's own writes. */
+  /** Unlike `read`, this reflects the spec's own writes. */
   lineCount(name: string): number {
     const count =
       this.#lineCounts.get(name) ?? linesOf(this.#load(this.#locate(name)) ?? '').length;
@@ -73,7 +76,7 @@ export class DataFiles {
         `The spec writes the file ${JSON.stringify(name)}, which needs --allow-writes.`,
       );
     const path = resolve(this.access.folders[0], name);
-    // The compiled spec keeps values that it derived from the old content.
+    // The compiled spec has cached values that it derived from the old content.
     if (this.texts.has(this.#locate(name)))
       throw new UnsupportedError(`how to write ${name} after the spec has read it`);
     withFile('write', path, () => {

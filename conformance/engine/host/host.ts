@@ -1,5 +1,6 @@
-// What a spec can reach outside its own state when the engine checks it in place of TLC: the
-// environment, files, registers, and the progress of the search. It can never start a program.
+// The host gives a spec access to things outside its state when the engine checks it instead of
+// TLC: environment variables, files, registers, and the progress of the search. A spec can never
+// start a program.
 
 import { compositionProperty } from '../../tlc/features.ts';
 import { EvaluationError, UnsupportedError } from '../refused.ts';
@@ -51,7 +52,7 @@ export class Host {
   readonly files: DataFiles;
   readonly order: MetOrder;
   readonly environment: Fcn;
-  /** The most recent lines. */
+  /** The most recent lines that the spec has printed. */
   readonly prints: string[] = [];
   readonly notes = new Map<string, string>();
   readonly warnings: string[] = [];

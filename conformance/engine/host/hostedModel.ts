@@ -1,4 +1,4 @@
-// Compiles a model for a host, and presents the behaviours that a check of it has found.
+// Compiles a model that runs with a host, and formats the counterexamples that its check finds.
 
 import { parseCfg } from '../../spec/cfg.ts';
 import { loadSyntax } from '../../spec/loadSpec.ts';

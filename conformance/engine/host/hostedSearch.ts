@@ -1,5 +1,6 @@
 // Breadth-first search of a spec that observes the search itself, through TLCGet and TLCSet. Unlike
-// explore.ts, it evaluates such expressions every time, in the order of single-worker TLC.
+// conformance/engine/explore.ts, it evaluates such expressions every time, in the order of
+// single-worker TLC.
 
 import type { Span } from '../../spec/syntax.ts';
 import type { TlcKind } from '../../tlc/result.ts';
@@ -48,9 +49,9 @@ export class HostedSearch {
   readonly #program: Program;
   readonly #host: Host;
   readonly #states: StateTable;
-  /** Numbered like the states. */
+  /** The VIEW of each state, under the same number as the state. */
   readonly #views = new StateTable(1);
-  /** Under a VIEW: by state, its row in `#states`. */
+  /** Under a VIEW, maps the number of a state to its row in `#states`. */
   readonly #rows: number[] = [];
   readonly #parents: number[] = [];
   readonly #temporal: TemporalCheck | undefined;
@@ -94,7 +95,8 @@ export class HostedSearch {
       yield;
     }
     yield* this.#requireTemporal();
-    // A false postcondition is shown with a longest behaviour: the part of a log that matched.
+    // A false postcondition is shown with a longest behaviour, which for a trace spec is the part
+    // of the log that matched.
     this.#current = stats.distinct - 1;
     this.#require('postconditions');
   }
@@ -133,7 +135,10 @@ export class HostedSearch {
     else this.#host.levels = [subject === 'successor' ? level + 1 : level, level + 1];
   }
 
-  /** After an error, repeats the evaluation with a slower program that records its place. */
+  /**
+   * Runs an evaluation. After an error, repeats it with a slower program that tracks the source
+   * position.
+   */
   #evaluate<T>(subject: Subject, evaluate: (program: Program) => T): T {
     const outer = this.#subject;
     this.#focus(subject);
@@ -159,7 +164,8 @@ export class HostedSearch {
 
   #firstFalse(claims: PropertyKind, subject: Subject): Program[PropertyKind][number] | undefined {
     if (this.#program[claims].length === 0) return undefined;
-    // The current state satisfies the invariants.
+    // The current state satisfies the invariants, so only those that read a changed variable are
+    // evaluated.
     const changed = claims === 'invariants' && this.#current >= 0 ? this.#changed() : undefined;
     const isSettled = (reads: number): boolean =>
       changed !== undefined && (reads & (changed | volatileBit)) === 0;
@@ -238,7 +244,7 @@ export class HostedSearch {
     const view = this.#evaluate('successor', (program) => program.view?.());
     const index = view === undefined ? this.#states.add(this.#next) : this.#views.add([view]);
     if (index < 0) return -1 - index;
-    // A view may tell equal states apart, for example by their level.
+    // A view may distinguish equal states, for example by their level.
     if (view !== undefined) this.#rows.push(this.#states.numberOf(this.#next));
     return index;
   }

@@ -20,7 +20,7 @@ import { linesOf } from './dataFiles.ts';
 import { recordOf, type Host } from './host.ts';
 import { tlcText } from './tlcText.ts';
 
-// Conversions between JSON and TLA+ values, with the rules of TLC's Json module.
+// Callbacks for converting JSON to TLA+ values by the rules of TLC's Json module.
 
 interface JsonReading {
   readonly intern: (text: string) => Atom;
@@ -28,7 +28,10 @@ interface JsonReading {
   readonly onTruncated: (number: string) => void;
 }
 
-/** Java's narrowing: drops the fraction and keeps the low 32 bits. A double would lose those bits. */
+/**
+ * Applies Java's narrowing conversion, which drops the fraction and keeps the low 32 bits. It works
+ * on the text, because a double would lose those bits.
+ */
 function narrowed(number: string): number {
   const [, whole = '', fraction = '', exponent = '0'] =
     /^(-?\d+)(?:\.(\d+))?(?:e(.+))?$/i.exec(number) ?? [];
@@ -72,7 +75,7 @@ function toJsonArray(value: Value, order: TlcOrder): string {
   throw new EvaluationError(`ToJsonArray of ${tlcText(value, order)}`);
 }
 
-/** The keys of a sequence start at 0. */
+/** As in TLC, the keys of a sequence start at 0. */
 function toJsonObject(value: Value, order: TlcOrder): string {
   const fn = asFunction(value);
   const members = fn.domain.set.ordered(order).map((key, i) => {
@@ -82,7 +85,7 @@ function toJsonObject(value: Value, order: TlcOrder): string {
   return `{${members.join()}}`;
 }
 
-/** After the operands comes whether the call is primed. */
+/** The compiler passes one extra operand at the end: whether the call is primed. */
 type HostOperator = (host: Host, ...operands: Value[]) => Value;
 
 function text(value: Value): string {
@@ -151,7 +154,7 @@ function formatted(host: Host, template: string, values: readonly Value[]): stri
   );
 }
 
-/** These return the same value whenever they are evaluated. */
+/** Operators that return the same value whenever they are evaluated. */
 const constant: Readonly<Record<string, HostOperator>> = {
   'TLC.Print': (host, out, value) => host.print(out, value) && value,
   'TLC.PrintT': (host, out) => host.print(out),
@@ -190,7 +193,7 @@ const constant: Readonly<Record<string, HostOperator>> = {
     ),
 };
 
-/** These depend on the search or have an effect, so their values are never reused. */
+/** Operators that depend on the search or have a side effect, so their values are never reused. */
 const volatile: Readonly<Record<string, HostOperator>> = {
   'TLC.TLCGet': (host, key, isPrimed) => host.get(key, isPrimed === true),
   'TLC.TLCSet': (host, key, value) => host.set(key, value),

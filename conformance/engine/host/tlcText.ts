@@ -1,7 +1,7 @@
 import { Atom, FcnLike, isRecord, show, type TlcOrder, type Value } from '../value/value.ts';
 import { asSet } from '../value/sets.ts';
 
-/** A value as TLC prints it once it is normalized. */
+/** Formats a value as TLC prints it after normalization. */
 export function tlcText(value: Value, order: TlcOrder): string {
   if (typeof value !== 'object' || value instanceof Atom) return show(value);
   const text = (part: Value): string => tlcText(part, order);

@@ -5,7 +5,7 @@ import { spend } from '../value/budget.ts';
 
 export interface Fairness {
   readonly kind: 'weak' | 'strong';
-  /** The atoms ENABLED <<A>>_v and <<A>>_v. */
+  /** The numbers of the atoms: `enabled` is ENABLED <<A>>_v, and `taken` is <<A>>_v. */
   readonly enabled: number;
   readonly taken: number;
 }
@@ -22,7 +22,9 @@ export type Letter = readonly boolean[];
 /** The alternative sets of obligations that remain after a step; none if the formula is false. */
 type Expansion = (letter: Letter) => readonly bigint[];
 
-/** An alternative with more obligations than another is never needed. */
+/**
+ * Drops each alternative whose obligations are a superset of another's, since it is never needed.
+ */
 const minimal = (sets: readonly bigint[]): bigint[] =>
   [...new Set(sets)].filter(
     (set) => !sets.some((other) => other !== set && (other & set) === other),
@@ -53,7 +55,7 @@ function definitionOf({ kind, enabled, taken }: Fairness): Formula {
 
 export class Tableau {
   readonly initial: bigint;
-  /** The <> subformulas. A run is accepted if each is absent infinitely often. */
+  /** The bits of the <> subformulas. A run is accepted if each bit is clear infinitely often. */
   readonly promises: bigint[] = [];
   readonly #obligations = new Map<bigint, Expansion>();
   readonly #transitions = new Map<Letter, Map<bigint, readonly bigint[]>>();

@@ -15,7 +15,7 @@ interface LabelledStep {
 
 export interface LabelledGraph {
   readonly initial: readonly number[];
-  /** By state, including its stuttering step. */
+  /** The outgoing steps of each state, including its stuttering step. */
   readonly steps: readonly (readonly LabelledStep[])[];
 }
 
@@ -35,7 +35,7 @@ type Transition = Arc & LabelledStep;
 /** A kind of transition that the cycle must contain. */
 type Goal = (transition: Transition) => boolean;
 
-/** A node without a parent has a negative one. */
+/** Returns the path from a root to `node`. `parentOf` returns a negative number for a root. */
 export function pathTo(node: number, parentOf: (node: number) => number): number[] {
   const path: number[] = [];
   for (let at = node; at >= 0; at = parentOf(at)) path.push(at);
@@ -62,7 +62,7 @@ function* product(graph: LabelledGraph, tableau: Tableau): Generator<void, [Node
   return [nodes, transitions];
 }
 
-/** A cycle from the first node of a component that meets all goals. */
+/** Builds a cycle that starts at the first node of a component and meets all goals. */
 function cycleThrough(component: readonly Transition[], goals: readonly Goal[]): Transition[] {
   const outgoing = grouped(component, ({ from }) => from);
   const start = component[0]!.from;
@@ -171,7 +171,7 @@ function innerEdges<E extends Arc>(edges: readonly E[]): E[][] {
 export interface Successor {
   readonly to: number;
   readonly state: readonly Value[];
-  /** A VIEW identifies it with a different state. */
+  /** Whether a VIEW merges this successor with a different state. */
   readonly isMerged: boolean;
 }
 
@@ -179,7 +179,7 @@ interface TemporalViolation {
   readonly property: string;
   readonly states: readonly number[];
   readonly lasso: 'stuttering' | number;
-  /** It passes through merged states, so it may not be a behaviour of the spec. */
+  /** The lasso passes through merged states, so it may not be a behaviour of the spec. */
   readonly isDoubtful: boolean;
 }
 
@@ -199,7 +199,10 @@ export class TemporalCheck {
   readonly #steps: (LabelledStep & Pick<Successor, 'isMerged'>)[][] = [];
   readonly #letters = new Map<string, Letter>();
 
-  /** Like TLC, call this after generating all successors: trace specs rely on that for TLCGet("queue"). */
+  /**
+   * Records the steps from one state. As in TLC, this must be called after all successors are
+   * generated: trace specs rely on that for TLCGet("queue").
+   */
   record(
     program: Program,
     from: number,

@@ -1,4 +1,5 @@
-// Integers as TLC has them: of 32 bits, and no others.
+// Integer arithmetic for compiled specs. As in TLC, integers have 32 bits, and overflow is an
+// error.
 
 import { NotComputable, EvaluationError } from '../refused.ts';
 import { show, type Value } from './value.ts';

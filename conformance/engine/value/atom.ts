@@ -1,12 +1,16 @@
-// Strings and model values, each of them once, so that `===` decides.
+// Strings and model values. They are interned, so `===` compares them.
 
 import { hashText } from './hash.ts';
 
 /** A string, or a model value of a cfg. */
 export class Atom {
+  /** The type tag: 0 for an atom. Sets have 1, and functions 2. */
   readonly form = 0;
   readonly hash: number;
-  /** See keyPlaces.ts. */
+  /**
+   * The atom's column in the lookup table of conformance/engine/value/keyPlaces.ts, or 0 if it has
+   * none.
+   */
   column = 0;
 
   constructor(
@@ -20,13 +24,16 @@ export class Atom {
 const strings = new Map<string, Atom>();
 const models = new Map<string, Atom>();
 
-/** So many strings stay for good; of more each goes with its last use, so that a process can be judged for ever. */
+/**
+ * This many strings are interned permanently. Later ones are held weakly, so that validating a
+ * long-running process does not leak memory.
+ */
 const keptMax = 10_000;
 
-/** Those that stay no longer than somebody has them. */
+/** The weakly interned strings, which are collected when nothing else refers to them. */
 const passing = new Map<string, WeakRef<Atom>>();
 const gone = new FinalizationRegistry<string>((text) => {
-  // Another one may stand under its text by now.
+  // A new atom may have been interned for this text in the meantime.
   if (passing.get(text)?.deref() === undefined) passing.delete(text);
 });
 
@@ -48,7 +55,7 @@ export function string(text: string): Atom {
   return atom;
 }
 
-/** A cfg has few. */
+/** Model values are interned permanently, because a cfg has few of them. */
 export function model(name: string): Atom {
   let atom = models.get(name);
   if (atom === undefined) models.set(name, (atom = new Atom(name, true)));

@@ -2,7 +2,7 @@
 
 import { EvaluationError } from '../refused.ts';
 import { above, atMost, plus } from './arithmetic.ts';
-import { asFunction, joined } from './functions.ts';
+import { asFunction, mergeFunctions } from './functions.ts';
 import { Fcn, FcnLike, show, type Value } from './value.ts';
 
 export const isBag = (value: Value): boolean =>
@@ -26,7 +26,7 @@ export const bagHas = (element: Value, bag: Value): boolean => above(copiesIn(el
 export const bagSize = (bag: Value): Value => asBag(bag).values.reduce(plus, 0);
 
 export function bagSum(a: Value, b: Value): Fcn {
-  const { domain } = joined(asBag(a), asBag(b));
+  const { domain } = mergeFunctions(asBag(a), asBag(b));
   return new Fcn(
     domain,
     domain.keys.map((key) => plus(copiesIn(key, a), copiesIn(key, b))),

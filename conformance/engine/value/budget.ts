@@ -1,10 +1,11 @@
-// What evaluations may take, looked at now and then from within them: one expression may go on for ever. One at a time
-// runs in a thread, so that there is one budget.
+// Time and memory limits for evaluations. They are checked periodically from within an evaluation,
+// because a single expression may run for ever. A thread runs one evaluation at a time, so the
+// current budget is module state.
 
 import { LimitReached } from '../refused.ts';
 
 export interface Budget {
-  /** By performance.now(). */
+  /** The deadline, on the clock of performance.now(). */
   readonly until: number;
   readonly heapMax: number;
 }
@@ -14,7 +15,10 @@ export interface Allowance {
   readonly memoryMb: number;
 }
 
-/** Of what V8 allows: at its own limit it ends the process, with all that goes on beside. */
+/**
+ * The usable fraction of V8's heap limit. At that limit V8 aborts the process, including any other
+ * work in it.
+ */
 const heapPart = 0.7;
 
 /** Undefined in a browser, where only time is limited. */
@@ -23,22 +27,28 @@ const heapUsed = (): number => node?.memoryUsage?.().heapUsed ?? 0;
 const heapLimit = (): number =>
   node?.getBuiltinModule?.('node:v8').getHeapStatistics().heap_size_limit ?? Infinity;
 
-/** From now on. */
+/** Returns a budget that starts now. */
 export function budgetOf({ timeoutMs, memoryMb }: Allowance): Budget {
   const heapMax = Math.min(heapUsed() + memoryMb * 2 ** 20, heapLimit() * heapPart);
   return { until: performance.now() + timeoutMs, heapMax };
 }
 
-/** Elements and calls between looks at the clock: some milliseconds of them. */
+/**
+ * The number of elements and calls between checks of the budget, which amounts to a few
+ * milliseconds.
+ */
 const stepsATurn = 100_000;
 const endless: Budget = { until: Infinity, heapMax: Infinity };
 
 let current = endless;
-/** Of what has no budget yet. */
+/** The limits of a running evaluation whose budget has not been created yet. */
 let allowed: Allowance | undefined;
 let left = stepsATurn;
 
-/** Called before a loop over so many elements, and by operators that call themselves. */
+/**
+ * Accounts for work, and throws if the budget is exhausted. Called before a loop over `steps`
+ * elements, and by recursive operators.
+ */
 export function spend(steps: number): void {
   left -= steps;
   if (left < 0) nextTurn();
@@ -55,9 +65,9 @@ function look(): void {
     return;
   }
   if (performance.now() > current.until)
-    throw new LimitReached('the search takes more time than it has');
+    throw new LimitReached('the search needs more time than its limit allows');
   if (heapUsed() > current.heapMax)
-    throw new LimitReached('the search takes more memory than it has');
+    throw new LimitReached('the search needs more memory than its limit allows');
 }
 
 export function within<T>(budget: Budget, work: () => T): T {
@@ -71,7 +81,10 @@ export function within<T>(budget: Budget, work: () => T): T {
   }
 }
 
-/** For what mostly takes less than a look at the heap: its budget begins with the first look, unless it has one. */
+/**
+ * Like `within`, for work that is usually cheaper than measuring the heap: the budget starts only
+ * at the first periodic check. An enclosing budget takes precedence.
+ */
 export function withinLate<T>(allowance: Allowance, work: () => T): T {
   if (current !== endless) return work();
   allowed = allowance;

@@ -1,4 +1,5 @@
-// Operators that take an operator, as loops: their recursive definitions overflow the stack on a long log.
+// Higher-order operators, implemented as loops because their recursive definitions overflow the
+// stack on a long log.
 
 import { EvaluationError } from '../refused.ts';
 import { spend } from './budget.ts';
@@ -89,8 +90,8 @@ export const lastIndex = (sequence: Value, test: Unary): number =>
   lastIndexBetween(sequence, 1, asSequence(sequence).values.length, test);
 
 /**
- * Sorts a log by its vector clocks. The nodes take turns, and an event waits for the n-th event of
- * every other node for which its clock says n.
+ * Sorts a log by its vector clocks. The nodes are visited round-robin. An event whose clock has n
+ * for another node waits for that node's n-th event.
  */
 export function causalOrder(log: Value, clockOf: Unary, nodeOf: Unary, domainOf: Unary): Value {
   const events = asSequence(log).values.map((value) => {

@@ -1,4 +1,4 @@
-// What TLA+ does with functions, sequences and records.
+// Runtime operations on TLA+ functions, sequences and records.
 
 import { EvaluationError, UnsupportedError } from '../refused.ts';
 import { spend } from './budget.ts';
@@ -25,7 +25,7 @@ import {
   type Value,
 } from './value.ts';
 
-/** Far cheaper to ask than `instanceof`. */
+/** Whether the value is an explicit function. Reading a field is much cheaper than `instanceof`. */
 export const isMade = (value: Value): value is Fcn =>
   (value as Partial<Fcn> | undefined)?.values !== undefined;
 
@@ -40,7 +40,10 @@ function madeFunction(value: Value): Fcn {
   throw new EvaluationError(`${kindOf(value)} ${show(value)} where a function should be`);
 }
 
-/** Short, and without what is rare, so that V8 puts it where it is called. */
+/**
+ * Function application. This fast path is kept short, without the rare cases, so that V8 inlines
+ * it.
+ */
 export function apply(value: Value, argument: Value): Value {
   const values = (value as Partial<Fcn> | undefined)?.values;
   if (values === undefined) return applied(value, argument);
@@ -51,7 +54,7 @@ export function apply(value: Value, argument: Value): Value {
   return at >= 0 ? values[at]! : applied(value, argument);
 }
 
-/** The same where the spec names the argument. */
+/** Like `apply`, for a literal argument such as a field name. */
 export function field(value: Value, name: Atom): Value {
   const values = (value as Partial<Fcn> | undefined)?.values;
   if (values === undefined) return applied(value, name);
@@ -59,8 +62,11 @@ export function field(value: Value, name: Atom): Value {
   return at >= 0 ? values[at]! : applied(value, name);
 }
 
-/** Of EXCEPT; -1: it is no argument. */
-export function placeOf({ domain }: Fcn, key: Value): number {
+/**
+ * Returns the index of a key in the function's domain, or -1 if it is absent. Caches the index of
+ * an atom.
+ */
+export function keyIndex({ domain }: Fcn, key: Value): number {
   if (!isKey(key)) return domain.at(key);
   const known = knownPlace(domain, key);
   if (known >= 0) return known;
@@ -70,18 +76,21 @@ export function placeOf({ domain }: Fcn, key: Value): number {
 }
 
 function applied(value: Value, argument: Value): Value {
-  const at = isMade(value) ? placeOf(value, argument) : -1;
+  const at = isMade(value) ? keyIndex(value, argument) : -1;
   if (at >= 0) return (value as Fcn).values[at]!;
   if (value instanceof FcnLike) return value.apply(argument);
   throw new EvaluationError(`${kindOf(value)} ${show(value)} applied to ${show(argument)}`);
 }
 
 export const domainSet = (value: Value): SetLike => {
-  if (value instanceof Rule) return value.over;
+  if (value instanceof LazyFcn) return value.over;
   return asFunction(value).domain.set;
 };
 
-/** A function of which one place has another value. */
+/**
+ * Returns a copy of the function with the value at index `at` replaced, and updates the hash
+ * incrementally.
+ */
 export function changed(value: Fcn, at: number, to: Value): Fcn {
   const old = value.values[at]!;
   if (isIdentical(old, to)) return value;
@@ -93,20 +102,26 @@ export function changed(value: Fcn, at: number, to: Value): Fcn {
   return made;
 }
 
-/** Of EXCEPT at what is no argument. TLC stops there or not, by how the tuple or the record was made. */
-export function outside({ domain }: Fcn, key: Value): void {
+/**
+ * Called when the key of an EXCEPT is outside the domain. For a model value, whether TLC fails
+ * depends on how the tuple or record was built, so the engine does not decide.
+ */
+export function checkExceptKey({ domain }: Fcn, key: Value): void {
   if (isModel(key) && (domain.isSequence || isRecord(domain)))
     throw new UnsupportedError(`EXCEPT of a tuple or a record at the model value ${show(key)}`);
 }
 
-/** Known by its rule: over an infinite set, or by itself. Each value is found once. */
-export class Rule extends FcnLike {
+/**
+ * A lazily evaluated function, used for recursive definitions and infinite domains. Each value is
+ * computed once.
+ */
+export class LazyFcn extends FcnLike {
   declare readonly over: SetLike;
-  declare readonly rule: (argument: Value, self: Rule) => Value;
-  /** By hash. */
+  declare readonly rule: (argument: Value, self: LazyFcn) => Value;
+  /** The arguments and values computed so far, by the hash of the argument. */
   declare private readonly known: Map<number, (readonly [Value, Value])[]>;
 
-  constructor(over: SetLike, rule: (argument: Value, self: Rule) => Value) {
+  constructor(over: SetLike, rule: (argument: Value, self: LazyFcn) => Value) {
     super();
     begin(this, 2);
     this.over = over;
@@ -145,7 +160,7 @@ function noSequence(value: Value): never {
   throw new EvaluationError(`${show(value)} where a sequence should be`);
 }
 
-/** Strings are sequences to some operators of TLC. */
+/** Returns the text of a string. Some of TLC's sequence operators accept strings too. */
 const textOf = (value: Value): string | undefined =>
   typeof value === 'object' && value.form === 0 && !value.isModel ? value.text : undefined;
 
@@ -200,8 +215,8 @@ export function subSequence(value: Value, from: Value, to: Value): Value {
   return to - from + 1 === values.length ? asSequence(value) : tuple(values.slice(from - 1, to));
 }
 
-/** f @@ g: where both have a value, f's. */
-export function joined(a: Value, b: Value): Fcn {
+/** `f @@ g`: where both functions are defined, the value of `f` wins. */
+export function mergeFunctions(a: Value, b: Value): Fcn {
   const [first, second] = [asFunction(a), asFunction(b)];
   const { domain } = asSet(first.domain.set).made();
   const all = [...domain.keys, ...second.domain.keys.filter((key) => first.domain.at(key) < 0)];
@@ -216,7 +231,10 @@ export function fromPairs(pairs: readonly (readonly [Value, Value])[]): Fcn {
   return new Fcn(domain, values);
 }
 
-/** SortSeq by TLC's algorithm, which decides the result where `isLess` is no strict total order. */
+/**
+ * SortSeq with TLC's algorithm, which determines the result if `isLess` is not a strict total
+ * order.
+ */
 export function insertionSorted(value: Value, isLess: (a: Value, b: Value) => boolean): Fcn {
   const sorted: Value[] = [];
   for (const each of asSequence(value).values) {

@@ -1,4 +1,4 @@
-// The rest of what compiled specs call: what belongs to no one kind of value.
+// Runtime helpers for compiled specs that do not belong to one kind of value.
 
 import {
   AssertFailed,
@@ -7,7 +7,7 @@ import {
   EvaluationError,
   UnsupportedError,
 } from '../refused.ts';
-import { asFunction, fromPairs, Rule } from './functions.ts';
+import { asFunction, fromPairs, LazyFcn } from './functions.ts';
 import { spend } from './budget.ts';
 import { asSet, elements } from './sets.ts';
 import {
@@ -33,8 +33,8 @@ function noTruth(value: Value): never {
   throw new EvaluationError(`${kindOf(value)} ${show(value)} where TRUE or FALSE should be`);
 }
 
-/** False where there is no value. */
-export function attempted(find: () => boolean): boolean {
+/** Evaluates a predicate, and returns false if its evaluation fails. */
+export function falseOnError(find: () => boolean): boolean {
   try {
     return find();
   } catch (error) {
@@ -43,8 +43,8 @@ export function attempted(find: () => boolean): boolean {
   }
 }
 
-/** Of two rows of conjuncts the one whose first false one stands later. */
-export function further(
+/** Returns the list of conjunct results that starts with more true values, or `other` on a tie. */
+export function longerTruePrefix(
   one: readonly boolean[],
   other: readonly boolean[] | undefined,
 ): readonly boolean[] {
@@ -55,28 +55,28 @@ export function further(
   return other === undefined || heldBefore(one) > heldBefore(other) ? one : other;
 }
 
-/** Equal values may seem to be the same, and different ones too, but no equal ones differ. */
-export const differ = (a: Value, b: Value): boolean => a !== b && hashOf(a) !== hashOf(b);
+/** A cheap, one-sided comparison: true proves that the values differ, but false proves nothing. */
+export const hashesDiffer = (a: Value, b: Value): boolean => a !== b && hashOf(a) !== hashOf(b);
 
-export function refuse({ text }: Atom): never {
+export function throwUnsupported({ text }: Atom): never {
   throw new UnsupportedError(text);
 }
 
-export function noCase(): never {
-  throw new EvaluationError('a CASE of which no condition holds');
+export function throwNoCaseArm(): never {
+  throw new EvaluationError('no condition of the CASE holds');
 }
 
-export function lacks(variable: number): never {
-  throw new NotComputable(`the next value of variable ${variable + 1}, which has none yet`);
+export function throwUnassigned(variable: number): never {
+  throw new NotComputable(`the next value of variable ${variable + 1} is not assigned yet`);
 }
 
-export function asserted(holds: boolean, message: () => Value): true {
+export function checkAssert(holds: boolean, message: () => Value): true {
   if (holds) return true;
   throw new AssertFailed(`Assert: ${show(message())}`);
 }
 
-/** Of a tuple that names are given to. */
-export function parts(value: Value, count: number): readonly Value[] {
+/** Returns the elements of a tuple that is destructured into `count` names. */
+export function tupleElements(value: Value, count: number): readonly Value[] {
   const { values, domain } = asFunction(value);
   if (domain.isSequence && values.length === count) return values;
   throw new EvaluationError(`${show(value)} where a tuple of ${count} should be`);
@@ -90,14 +90,14 @@ export function choose(from: Value, holds: (each: Value) => boolean, order: TlcO
   for (let i = 0; i < items.length; i++) {
     if (!holds(items[i]!)) continue;
     if (isGuessed && items.slice(i + 1).some((each) => holds(each)))
-      throw new UnsupportedError('the order in which CHOOSE tries strings that no module names');
+      throw new UnsupportedError('the order in which CHOOSE tries strings that appear in no module');
     return items[i]!;
   }
-  throw new EvaluationError(`a CHOOSE of which no element of ${show(set)} is one`);
+  throw new EvaluationError(`CHOOSE finds no matching element in ${show(set)}`);
 }
 
-/** The least or the greatest of integers; undefined of any other set. */
-export function extreme(from: Value, isLeast: boolean): number | undefined {
+/** Returns the minimum or maximum of a set of integers, or undefined for any other set. */
+export function minOrMax(from: Value, isLeast: boolean): number | undefined {
   const items = elements(from);
   spend(items.length);
   let found: number | undefined;
@@ -109,15 +109,17 @@ export function extreme(from: Value, isLeast: boolean): number | undefined {
   return found;
 }
 
-export const onePair = (key: Value, value: Value): Fcn => fromPairs([[key, value]]);
-export const same = (value: Value): Value => value;
-/** TLC writes what has parts in an order of its own. */
-export function shown(value: Value): Value {
+export const singletonFunction = (key: Value, value: Value): Fcn => fromPairs([[key, value]]);
+export const identity = (value: Value): Value => value;
+/**
+ * ToString. Sets and functions are not supported, because TLC prints their parts in its own order.
+ */
+export function toTlaString(value: Value): Value {
   if (value instanceof Composite) throw new UnsupportedError('ToString of a set or a function');
   return string(show(value));
 }
 
-/** All functions from the set to itself that reach each element. */
+/** Returns the set of all bijections from a set to itself. */
 export function permutations(value: Value): SetLike {
   const items = elements(value);
   const { domain } = asSet(value).made();
@@ -131,4 +133,4 @@ export function permutations(value: Value): SetLike {
   return setOf(made);
 }
 
-export { Atom, Fcn, EvaluationError, Rule, SetValue, spend };
+export { Atom, Fcn, EvaluationError, LazyFcn, SetValue, spend };

@@ -1,5 +1,8 @@
-// Numbers that tell values apart fast. Invariants: equal values have equal ones, whichever way they were made;
-// a whole's is the sum of its parts', so that one more part costs one more sum.
+// Fast 32-bit hashing of values.
+//
+// Invariants:
+// - Equal values have equal hashes, however they were built.
+// - The hash of a composite value is a sum over its parts, so it can be updated incrementally.
 
 const spread = 0x9e3779b1;
 

@@ -1,24 +1,27 @@
-// Where strings and model values stand in domains: one table, with a row for a domain and a column for a key, so that a
-// field is found without a search. Invariants: a row and a column have one owner; the first of each stay empty, and
-// are those of whoever has none.
+// Caches the index of each string or model value in a function's domain, so that a field is found
+// without a search. The cache is one table, with a row per domain and a column per key.
+//
+// Invariants:
+// - Each row belongs to at most one domain, and each column to at most one key.
+// - Row 0 and column 0 stay empty. They serve every domain and key that has none assigned.
 
 import type { Atom } from './atom.ts';
 
 interface Row {
-  /** Where it begins in the table. */
+  /** The offset of the domain's row in the table. */
   row: number;
 }
 
 const side = 256;
-/** Larger domains would take the columns of all others. */
+/** Larger domains are not cached, because their keys would use up the columns. */
 export const keysMax = 64;
 
-/** One more than the place; 0: it is not known. */
+/** Each cell holds the key's index plus one, or 0 if it is not cached. */
 const table = new Uint8Array(side * side);
 const rows: Row[] = [];
 const columns: Atom[] = [];
 
-/** -1: it is not known. */
+/** Returns the key's index in the domain, or -1 if it is not cached. */
 export const knownPlace = (domain: Row, key: Atom): number => table[domain.row + key.column]! - 1;
 
 export function notePlace(domain: Row, key: Atom, place: number): void {
@@ -28,7 +31,7 @@ export function notePlace(domain: Row, key: Atom, place: number): void {
   table[domain.row + key.column] = place + 1;
 }
 
-/** Where names are data there is no end of them. */
+/** Clears the full table. The number of keys is unbounded if a spec uses strings as data. */
 function forget(): void {
   table.fill(0, 0, (rows.length + 1) * side);
   for (const each of rows.splice(0)) each.row = 0;

@@ -1,5 +1,6 @@
-// What all values have in common: a kind, a hash, a text, and whether they equal another. Invariants: TLC stops where
-// it compares what cannot be equal, and so does this.
+// Operations common to all values: type names, hashing, formatting and equality.
+//
+// Invariant: comparing values of incompatible types is an error, as it is in TLC.
 
 import { EvaluationError } from '../refused.ts';
 import { Atom } from './atom.ts';
@@ -8,17 +9,21 @@ import { mix } from './hash.ts';
 export type Value = number | boolean | Atom | Composite;
 
 /**
- * What has parts. Its fields are declared, and written by the constructor of each class that is made: initializers of
- * fields, and constructors that call others, take a third of all time where values are made by the million.
+ * The base class of sets and functions. Its fields are only declared here, and each concrete class
+ * assigns them in its own constructor. Field initializers and chained constructors took a third of
+ * the run time when millions of values were created.
  */
 export abstract class Composite {
-  /** 0: not known yet. */
+  /** The cached hash, or 0 if it has not been computed. */
   declare hash: number;
-  /** Its number in the table that `owner` stands for, where it stands in one. */
+  /** The value's id in the interning table that `owner` identifies, if it is in one. */
   declare id: number;
   declare owner: object | undefined;
 
-  /** 1: a set, 2: a function; an atom has 0. A field is read several times faster than `instanceof` answers. */
+  /**
+   * The type tag: 1 for a set and 2 for a function (an atom has 0). Reading it is several times
+   * faster than `instanceof`.
+   */
   declare form: 1 | 2;
 
   abstract hashOf(): number;
@@ -26,7 +31,7 @@ export abstract class Composite {
   abstract shown(): string;
 }
 
-/** The first thing that a constructor does. */
+/** Initializes the fields of `Composite`. Every concrete constructor must call it first. */
 export function begin(value: Composite, form: 1 | 2): void {
   value.form = form;
   value.hash = 0;
@@ -41,7 +46,7 @@ export const hashOf = (value: Value): number => {
   return hash === 0 && value.form !== 0 ? (value.hash = value.hashOf()) : hash;
 };
 
-/** The kinds between which no comparison is allowed. */
+/** Names the value's type for error messages. */
 export const kindOf = (value: Value): string => {
   if (typeof value === 'number') return 'the integer';
   if (typeof value === 'boolean') return 'the boolean';
@@ -56,7 +61,7 @@ function incomparable(a: Value, b: Value): never {
   throw new EvaluationError(`${kindOf(a)} ${show(a)} compared with ${kindOf(b)} ${show(b)}`);
 }
 
-/** Of values that are not identical. */
+/** Compares two values that are not the same object. */
 function sameParts(a: Atom | Composite, b: Atom | Composite): boolean {
   if (a.form !== b.form) return ofOtherKinds(a, b);
   if (a.form === 0) return false;
@@ -68,29 +73,35 @@ function sameParts(a: Atom | Composite, b: Atom | Composite): boolean {
 const ofOtherKinds = (a: Value, b: Value): false =>
   isModel(a) || isModel(b) ? false : incomparable(a, b);
 
-/** Each `===` sees one type alone, which makes it one instruction: between any two values it is a call. */
+/**
+ * TLA+ equality. Each `===` here sees only one type, so V8 compiles it to one instruction. On mixed
+ * types it would be a call.
+ */
 export function equal(a: Value, b: Value): boolean {
   if (typeof a === 'object' && typeof b === 'object') return a === b || sameParts(a, b);
   if (typeof a === 'number' && typeof b === 'number') return a === b;
   return typeof a === typeof b ? a === b : ofOtherKinds(a, b);
 }
 
-/** `equal` where the spec names one side: so short that V8 puts it wherever it is called. */
+/** `equal` for a literal on one side, short enough for V8 to inline at every call. */
 export const isAtom = (value: Value, atom: Atom): boolean =>
   value === atom || ((value as Partial<Atom> | undefined)?.form !== 0 && equal(value, atom));
 
 export const isInteger = (value: Value, integer: number): boolean =>
   typeof value === 'number' ? value === integer : equal(value, integer);
 
-/** `===`, as fast as in `equal`. */
+/** The same as `===`, but split by type for speed, as in `equal`. */
 export function isIdentical(a: Value, b: Value | undefined): boolean {
   if (typeof a === 'number') return typeof b === 'number' && a === b;
   if (typeof a === 'boolean') return typeof b === 'boolean' && a === b;
   return typeof b !== 'number' && typeof b !== 'boolean' && a === b;
 }
 
-/** Of the elements of a set, where model values may stand beside those of one other kind. */
-export function comparableWith(items: readonly Value[], value: Value): void {
+/**
+ * Throws unless the value can be compared with the elements of a set. A set may mix model values
+ * with one other type.
+ */
+export function checkComparableWith(items: readonly Value[], value: Value): void {
   if (isModel(value)) return;
   for (let i = 0; i < items.length; i++)
     if (!isModel(items[i]!)) return comparable(items[i]!, value);
@@ -102,11 +113,11 @@ export function comparable(a: Value, b: Value): void {
   if (!isAlike) ofOtherKinds(a, b);
 }
 
-/** As TLC prints it, for errors. */
+/** Formats a value for error messages, as TLC prints it. */
 export function show(value: Value): string {
   if (typeof value === 'boolean') return value ? 'TRUE' : 'FALSE';
   if (typeof value === 'number') return String(value);
   if (value instanceof Atom) return value.isModel ? value.text : JSON.stringify(value.text);
-  // A variable has no value where constants are asked for.
+  // A variable is undefined while a constant expression is evaluated.
   return value instanceof Composite ? value.shown() : 'nothing';
 }

@@ -1,5 +1,6 @@
-// Finds the arguments at which a step changes a function. A reported argument is certain; nothing is reported
-// for a function that changes at several arguments or is replaced entirely.
+// Records the key at which a step changes each function-valued variable, so that the step check can
+// skip actions with other arguments. A recorded key is certain. Nothing is recorded for a function
+// that changes at several keys or is replaced entirely.
 
 import { isMade } from './functions.ts';
 import { Composite, hashOf, isIdentical, type Value } from './value.ts';
@@ -8,10 +9,10 @@ const none: readonly Value[] = [];
 
 export class Moved {
   declare private readonly keys: Value[];
-  /** By key, the variables that change there alone. */
+  /** For each entry of `keys`, the bits of the variables that change only at that key. */
   declare private readonly bits: number[];
   declare private count: number;
-  /** All of them. */
+  /** The union of `bits`. */
   declare private known: number;
 
   constructor() {
@@ -26,7 +27,7 @@ export class Moved {
     this.known = 0;
   }
 
-  /** Of a variable that has changed. */
+  /** Records a changed variable, if it is a function that differs at exactly one key. */
   add(bit: number, old: Value, now: Value): void {
     if (!isMade(old) || !isMade(now) || old.domain !== now.domain) return;
     const before = old.values;
@@ -53,8 +54,11 @@ export class Moved {
     this.known |= bit;
   }
 
-  /** Of some arguments those that the variables may have changed at alone: all, one or none. */
-  among(variables: number, all: readonly Value[]): readonly Value[] {
+  /**
+   * Filters an action's possible arguments to those at which the variables can have changed.
+   * Returns all, one or none of them.
+   */
+  narrow(variables: number, all: readonly Value[]): readonly Value[] {
     return (this.known & variables) === 0 ? all : this.#among(variables, all);
   }
 
@@ -62,13 +66,13 @@ export class Moved {
     for (let i = 0; i < this.count; i++) {
       if ((this.bits[i]! & variables) === 0) continue;
       const key = this.keys[i]!;
-      return all.includes(key) && !this.elsewhere(variables, key) ? [key] : none;
+      return all.includes(key) && !this.changedElsewhere(variables, key) ? [key] : none;
     }
     return all;
   }
 
-  /** One of the variables has changed at another argument. */
-  elsewhere(variables: number, key: Value): boolean {
+  /** Whether one of the variables has changed at a key other than `key`. */
+  changedElsewhere(variables: number, key: Value): boolean {
     return (this.known & variables) !== 0 && this.#elsewhere(variables, key);
   }
 

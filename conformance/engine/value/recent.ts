@@ -1,19 +1,30 @@
-// What an operator was worth for its last arguments. Invariants: only the same argument gives the same value; each
-// has one place, so that looking for it costs less than the operator does.
+// A direct-mapped cache of an operator's results for its most recent arguments.
+//
+// Invariants:
+// - A cached result is returned only for an identical argument.
+// - Each argument maps to one slot, so a lookup costs less than evaluating the operator.
 
 import { isIdentical, type Value } from './value.ts';
 
 const places = 64;
 
-/** Round numbers, by which a recursion may step, would all have one place. */
+/**
+ * Mixes in the high bits. Otherwise round numbers, by which a recursion may step, would share one
+ * slot.
+ */
 const folded = (n: number): number => n ^ (n >> 6) ^ (n >> 12);
 
-/** No hash is found for this: what has none yet was mostly made just now, and comes once. */
+/**
+ * Uses the cached hash without computing it. A value without one was usually just created, and will
+ * not recur.
+ */
 const placeOf = (given: Value): number =>
   (typeof given === 'object' ? given.hash : folded(Number(given))) & (places - 1);
 
 export class Recent {
-  /** For each place the round in which it was written, the argument and the value. */
+  /**
+   * Three entries per slot: the generation in which it was written, the argument and the result.
+   */
   declare private readonly kept: Value[];
   declare private round: number;
 
@@ -23,14 +34,14 @@ export class Recent {
     this.round = 1;
   }
 
-  /** Undefined: it is not known. */
-  of(given: Value): Value | undefined {
+  /** Returns undefined on a cache miss. */
+  get(given: Value): Value | undefined {
     const { kept } = this;
     const at = placeOf(given) * 3;
     return kept[at] === this.round && isIdentical(given, kept[at + 1]) ? kept[at + 2] : undefined;
   }
 
-  keep(given: Value, found: Value): Value {
+  set(given: Value, found: Value): Value {
     const { kept } = this;
     const at = placeOf(given) * 3;
     kept[at] = this.round;
@@ -39,7 +50,7 @@ export class Recent {
     return found;
   }
 
-  forget(): void {
+  clear(): void {
     this.round++;
   }
 }

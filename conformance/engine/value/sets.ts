@@ -1,5 +1,7 @@
-// What TLA+ does with sets. Invariants: those known by a test alone are asked, and made only where that is
-// unavoidable: `x \in [S -> SUBSET T]` makes nothing.
+// Runtime operations on TLA+ sets.
+//
+// Invariant: a lazy set is enumerated only if that is unavoidable. For example, `x \in [S -> SUBSET
+// T]` only tests membership.
 
 import { NotComputable, EvaluationError, UnsupportedError } from '../refused.ts';
 import { spend } from './budget.ts';
@@ -11,7 +13,7 @@ import {
   emptySet,
   Fcn,
   FcnLike,
-  comparableWith,
+  checkComparableWith,
   isModel,
   kindOf,
   SetLike,
@@ -33,7 +35,7 @@ function noSet(value: Value): never {
   throw new EvaluationError(`${kindOf(value)} ${show(value)} where a set should be`);
 }
 
-/** Elements in any order, each once. */
+/** Returns the distinct elements of a set, in no particular order. */
 export const elements = (value: Value): readonly Value[] =>
   (value as Partial<SetValue> | undefined)?.items ?? asSet(value).made().items;
 
@@ -58,7 +60,10 @@ function bounded(count: number, what: string): void {
   if (count > elementsMax) throw new NotComputable(`${what} of ${count} elements`);
 }
 
-/** Few lengths of logs are asked for again and again; of each the elements are sorted once. */
+/**
+ * Intervals `1..n` up to this length are cached, because the domains of short sequences recur
+ * often.
+ */
 const shortMax = 256;
 const fromOne: (SetValue | undefined)[] = [];
 
@@ -90,11 +95,11 @@ class Interval extends Described {
 
 export function interval(from: Value, to: Value): SetLike {
   if (typeof from !== 'number' || typeof to !== 'number')
-    throw new EvaluationError(`${show(from)}..${show(to)}, which are no integers`);
+    throw new EvaluationError(`${show(from)}..${show(to)}, whose bounds are not integers`);
   return from > to ? emptySet : new Interval(from, to);
 }
 
-/** Sets that cannot be made: Nat, STRING, Seq(S). */
+/** A set that cannot be enumerated: Nat, Int, STRING or Seq(S). */
 class Endless extends Described {
   constructor(
     readonly called: string,
@@ -145,7 +150,7 @@ class PowerSet extends Described {
   }
 
   has(value: Value): boolean {
-    // Unlike its other sets TLC asks this one of no model value.
+    // Unlike TLC's other sets, SUBSET fails on a model value instead of returning false.
     return isSubset(value, this.of);
   }
 
@@ -164,7 +169,7 @@ class PowerSet extends Described {
 }
 export const powerSet = (set: Value): SetLike => new PowerSet(asSet(set));
 
-/** All choices of one of each. */
+/** Yields every combination of one element from each array. */
 export function* choices(from: readonly (readonly Value[])[]): Generator<Value[]> {
   const count = from.reduce((all, each) => all * each.length, 1);
   bounded(count, 'a set');
@@ -179,11 +184,11 @@ export function* choices(from: readonly (readonly Value[])[]): Generator<Value[]
   }
 }
 
-/** Functions over one domain: [S -> T], [a : S, b : T], S \X T. */
+/** A set of functions with a common domain: [S -> T], [a : S, b : T] or S \X T. */
 class FunctionSet extends Described {
   constructor(
     readonly domain: Domain,
-    /** By place in the domain. */
+    /** The range for each key, by its index in the domain. */
     readonly ranges: readonly SetLike[],
   ) {
     super();
@@ -231,7 +236,7 @@ class Union extends Described {
 
   has(value: Value): boolean {
     const { one, other } = this;
-    // As TLC does, which finds None in `SUBSET S \cup {None}` before SUBSET can fail.
+    // As in TLC, this finds None in `SUBSET S \cup {None}` before SUBSET can fail.
     if (isModel(value) && isListed(other)) return other.has(value) || one.has(value);
     return one.has(value) || other.has(value);
   }
@@ -250,14 +255,17 @@ const isListed = (set: SetLike): boolean =>
     ? isListed(set.one) && isListed(set.other)
     : set instanceof SetValue || set instanceof Interval;
 
-/** As TLC goes through them, which of some unions takes one side after the other. */
+/**
+ * Returns the elements in TLC's order. Throws if that order is unknown, as for a lazy union, whose
+ * operands TLC enumerates one after the other.
+ */
 export function sortedElements(set: Value, order: TlcOrder): readonly Value[] {
   if (set instanceof Union && !isListed(set))
     throw new UnsupportedError('the order of such a union, under a VIEW or a SYMMETRY');
   const { guesses } = order;
   const items = asSet(set).made().ordered(order);
   if (order.guesses > guesses)
-    throw new UnsupportedError('the order of strings that no module names');
+    throw new UnsupportedError('the order of strings that appear in no module');
   return items;
 }
 
@@ -265,10 +273,10 @@ export function sortedElements(set: Value, order: TlcOrder): readonly Value[] {
 const sortedAtOnceMax = 8;
 
 /**
- * The elements in TLC's order, on which it depends whether a quantifier meets an error before its
- * answer. A large set of composite values is sorted only on a retry after such an error.
+ * Returns the elements in TLC's order, which decides whether a quantifier hits an error before it
+ * finds its result. A large set of composite values is sorted only on a retry after such an error.
  */
-export function quantified(set: Value, order: TlcOrder, isRetry: boolean): readonly Value[] {
+export function quantifierElements(set: Value, order: TlcOrder, isRetry: boolean): readonly Value[] {
   const made = asSet(set).made();
   const { items } = made;
   if (items.length < 2 || (!isRetry && isSortDeferred(items))) return items;
@@ -303,8 +311,8 @@ function together(a: SetValue, b: SetValue): SetValue {
 
 function merged(ours: readonly Value[], theirs: readonly Value[]): readonly Value[] {
   if (ours.length + theirs.length > elementsMax) return setOf([...ours, ...theirs]).items;
-  // Throws where TLC makes no such set.
-  comparableWith(ours, theirs.find((each) => !isModel(each)) ?? theirs[0]!);
+  // Throws if the elements are incomparable, as TLC does.
+  checkComparableWith(ours, theirs.find((each) => !isModel(each)) ?? theirs[0]!);
   const all: Value[] = [];
   let i = 0;
   let j = 0;
@@ -322,8 +330,8 @@ function withOne(set: SetValue, value: Value): SetValue {
   const at = set.find(value);
   if (at >= 0) return set;
   const place = -1 - at;
-  // Throws where TLC makes no such set.
-  comparableWith(set.items, value);
+  // Throws if the elements are incomparable, as TLC does.
+  checkComparableWith(set.items, value);
   const { items } = set;
   const all = new Array<Value>(items.length + 1);
   for (let i = 0; i < place; i++) all[i] = items[i]!;
@@ -335,7 +343,7 @@ function withOne(set: SetValue, value: Value): SetValue {
 export const union = (a: Value, b: Value): SetLike =>
   a instanceof SetValue && b instanceof SetValue ? together(a, b) : new Union(asSet(a), asSet(b));
 
-/** Those elements of which something holds. */
+/** A lazy `{x \in S : P(x)}`. */
 class Restricted extends Described {
   constructor(
     readonly of: SetLike,
@@ -357,10 +365,10 @@ class Restricted extends Described {
   }
 }
 
-export const restricted = (set: Value, test: (value: Value) => boolean): SetLike =>
+export const lazyFilter = (set: Value, test: (value: Value) => boolean): SetLike =>
   new Restricted(asSet(set), test);
 
-/** Those of a that are in b, or that are not. */
+/** Returns the intersection of `a` and `b` if `isWanted`, and otherwise their difference. */
 export function filtered(a: Value, b: Value, isWanted: boolean): SetLike {
   const of = asSet(a);
   const by = asSet(b);
@@ -371,22 +379,25 @@ export function filtered(a: Value, b: Value, isWanted: boolean): SetLike {
   let kept: Value[] | undefined;
   for (let i = 0; i < items.length; i++) {
     if (by.has(items[i]!) === isWanted) kept?.push(items[i]!);
-    else kept ??= firstOf(items, i);
+    else kept ??= copyPrefix(items, i);
   }
-  return partOf(whole, kept);
+  return subsetFrom(whole, kept);
 }
 
 const restrictedBy = (of: SetLike, by: SetLike, isWanted: boolean): SetLike =>
   new Restricted(of, (value) => by.has(value) === isWanted);
 
-/** Of a set the elements that were kept, in their order; undefined: all were. The same object is compared at once. */
-export function partOf(whole: SetValue, kept: readonly Value[] | undefined): SetValue {
+/**
+ * Builds a subset from the selected elements, which must be in the set's order. Undefined selects
+ * all and returns the same object, which keeps later comparisons cheap.
+ */
+export function subsetFrom(whole: SetValue, kept: readonly Value[] | undefined): SetValue {
   if (kept === undefined) return whole;
   return kept.length === 0 ? emptySet : new SetValue(kept);
 }
 
-/** The elements before the first one that is not kept. */
-export function firstOf(items: readonly Value[], count: number): Value[] {
+/** Copies the first `count` elements. A filter calls this when it rejects its first element. */
+export function copyPrefix(items: readonly Value[], count: number): Value[] {
   const kept: Value[] = [];
   for (let i = 0; i < count; i++) kept.push(items[i]!);
   return kept;

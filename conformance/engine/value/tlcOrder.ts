@@ -12,11 +12,13 @@ import {
 } from './value.ts';
 
 export interface OrderRules {
-  /** Strings and the names of model values, least first. */
+  /** Strings and the names of model values, in ascending order. */
   readonly words: readonly string[];
   /** TLC 1.8 compares whole domains before any value; 1.7 alternates between keys and values. */
   readonly isDomainFirst: boolean;
-  /** Other strings are ranked as they appear, for a search that need not match a run of TLC. */
+  /**
+   * Ranks other strings by their first appearance, for a search that need not match a run of TLC.
+   */
   readonly isExtensible?: boolean;
 }
 
@@ -32,7 +34,7 @@ export class MetOrder implements TlcOrder {
     this.#isDomainFirst = isDomainFirst;
   }
 
-  /** The rank of a string; a new one comes after all others. */
+  /** Returns the rank of a string. A new string is ranked after all others. */
   meet(text: string): number {
     if (!this.#places.has(text)) this.#places.set(text, this.#places.size);
     return this.#places.get(text)!;

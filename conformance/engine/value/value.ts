@@ -1,6 +1,11 @@
-// The engine's values. Unlike those of ValueTable, most are garbage as soon as the next state is found.
-// Invariants: numbers and booleans are JavaScript's. Strings and model values are interned, so `===` compares them.
-// Sets and the domains of functions are sorted, so equal values have equal parts at equal indexes.
+// The engine's representation of TLA+ values. Unlike those of a ValueTable, most become garbage as
+// soon as the next state is found.
+//
+// Invariants:
+// - Integers and booleans are JavaScript primitives.
+// - Strings and model values are interned, so `===` compares them.
+// - Sets and the domains of functions are sorted, so equal values have equal parts at equal
+//   indexes.
 
 import { EvaluationError, NotComputable, UnsupportedError } from '../refused.ts';
 import { Atom } from './atom.ts';
@@ -8,7 +13,7 @@ import { mix } from './hash.ts';
 import {
   begin,
   comparable,
-  comparableWith,
+  checkComparableWith,
   Composite,
   equal,
   hashOf,
@@ -21,7 +26,7 @@ import {
 
 export { Atom, model, string } from './atom.ts';
 export {
-  comparableWith,
+  checkComparableWith,
   Composite,
   equal,
   hashOf,
@@ -34,7 +39,10 @@ export {
   type Value,
 } from './kinds.ts';
 
-/** The fields of a plain object in their order, and the index of each in a record. */
+/**
+ * The field names of a plain JavaScript object, in order, and the index of each field in the
+ * record's domain.
+ */
 export interface Shape {
   readonly names: readonly string[];
   readonly places: readonly number[];
@@ -42,7 +50,10 @@ export interface Shape {
 
 const insertionSortMax = 12;
 
-/** Sorts in place. Most arrays have two or three elements, for which `sort` takes longer to start than this to finish. */
+/**
+ * Sorts in place. Most arrays have two or three elements, for which insertion sort beats the
+ * overhead of `sort`.
+ */
 function sorted<T>(all: T[], by: { compare(a: T, b: T): number }): T[] {
   if (all.length > insertionSortMax) return all.sort((a, b) => by.compare(a, b));
   for (let i = 1; i < all.length; i++) {
@@ -54,10 +65,15 @@ function sorted<T>(all: T[], by: { compare(a: T, b: T): number }): T[] {
   return all;
 }
 
-/** Sets known by a test alone: of infinitely many elements, or of too many to be made in vain. */
+/**
+ * Any set, including a lazy one that only tests membership because it is infinite or expensive to
+ * enumerate.
+ */
 export abstract class SetLike extends Composite {
   abstract has(value: Value): boolean;
-  /** Throws where it cannot be made. */
+  /**
+   * Materializes the set as an explicit list of elements. Throws if it is infinite or too large.
+   */
   abstract made(): SetValue;
 
   isFinite(): boolean {
@@ -77,13 +93,13 @@ export abstract class SetLike extends Composite {
   }
 }
 
-/** More elements TLC makes no set of. */
+/** TLC's limit on the size of an enumerated set. */
 export const elementsMax = 1_000_000;
-/** So many are looked through faster than searched. */
+/** Up to this size, a linear scan is faster than a binary search or a map. */
 const fewMax = 8;
 
 export class SetValue extends SetLike {
-  /** Sorted by `before`, without repeats. */
+  /** Sorted by `before`, without duplicates. */
   declare readonly items: readonly Value[];
   declare private asDomain: Domain | undefined;
   declare private inOrder:
@@ -117,7 +133,9 @@ export class SetValue extends SetLike {
     return `{${this.items.map(show).join(', ')}}`;
   }
 
-  /** Where it stands, or -1 less where it would. */
+  /**
+   * Binary search. Returns the value's index, or -1 minus the index at which it would be inserted.
+   */
   find(value: Value): number {
     const { items } = this;
     const hash = hashOf(value);
@@ -143,7 +161,7 @@ export class SetValue extends SetLike {
       for (let i = 0; i < items.length; i++) if (equal(items[i]!, value)) return true;
       return false;
     } else if (this.find(value) >= 0) return true;
-    comparableWith(items, value);
+    checkComparableWith(items, value);
     return false;
   }
 
@@ -151,12 +169,12 @@ export class SetValue extends SetLike {
     return this;
   }
 
-  /** As the arguments of functions. */
+  /** This set as the domain of a function. */
   get domain(): Domain {
     return (this.asDomain ??= domainOf(this));
   }
 
-  /** As TLC goes through them. */
+  /** Returns the elements in TLC's order of enumeration, and caches them. */
   ordered(by: TlcOrder): readonly Value[] {
     if (this.inOrder?.by !== by) {
       const { guesses } = by;
@@ -167,14 +185,17 @@ export class SetValue extends SetLike {
   }
 }
 
-/** Kept apart, since it depends on the spec. */
+/** TLC's order of values. It is passed as an argument because it depends on the spec. */
 export interface TlcOrder {
-  /** Grows with every comparison that TLC may decide differently. */
+  /** Counts the comparisons that TLC might decide differently. */
   guesses: number;
   compare(a: Value, b: Value): number;
 }
 
-/** Any order of different values that hash alike; 0 where they are equal. Asks nothing of their kinds. */
+/**
+ * An arbitrary total order that breaks ties between values with equal hashes. Returns 0 only for
+ * equal values, and accepts values of different types.
+ */
 export function order(a: Value, b: Value): number {
   if (a === b) return 0;
   if (a instanceof Fcn && b instanceof Fcn && a.domain === b.domain)
@@ -204,14 +225,16 @@ export const before = (a: Value, b: Value): number => hashOf(a) - hashOf(b) || o
 
 const byHash = { compare: before };
 
-/** Of elements in any order, repeats allowed; keeps the array. */
+/**
+ * Builds a set from elements in any order, with duplicates allowed. Takes ownership of the array.
+ */
 export function setOf(elements: Value[]): SetValue {
   if (elements.length < 2) return elements.length === 0 ? emptySet : new SetValue(elements);
   if (elements.length > elementsMax)
     throw new NotComputable(`a set of ${elements.length} elements`);
   let first = elements[0]!;
   for (let i = 1; i < elements.length; i++) {
-    // Throws where the set cannot be.
+    // Throws if the elements are incomparable.
     if (isModel(first)) first = elements[i]!;
     else comparable(first, elements[i]!);
   }
@@ -226,20 +249,26 @@ export function setOf(elements: Value[]): SetValue {
 
 export const emptySet = new SetValue([]);
 
-/** What functions of one kind have in common: their arguments, in the order in which values stand. */
+/**
+ * The domain of a function, shared by functions with the same keys. The keys are in the same order
+ * as the functions' values.
+ */
 export class Domain {
   #index: Map<Value, number> | undefined;
   #set: SetValue | undefined;
-  /** Of the object that was last read into a record over it. */
+  /** Caches the shape of the last object that was converted to a record with this domain. */
   shape: Shape | undefined;
   readonly hash: number;
   readonly #isPlain: boolean;
-  /** See keyPlaces.ts. */
+  /**
+   * The domain's row in the lookup table of conformance/engine/value/keyPlaces.ts, or 0 if it has
+   * none.
+   */
   row = 0;
 
   constructor(
     readonly keys: readonly Value[],
-    /** 1 to n: a sequence. */
+    /** Whether the keys are 1..n. */
     readonly isSequence: boolean,
     set?: SetValue,
   ) {
@@ -256,7 +285,7 @@ export class Domain {
     return (this.#set ??= setOf([...this.keys]));
   }
 
-  /** Where the value of an argument stands; -1: it is none. */
+  /** Returns the index of a key, or -1 if it is not in the domain. */
   at(key: Value): number {
     if (this.isSequence) {
       if (typeof key !== 'number') return this.#foreign(key);
@@ -273,7 +302,7 @@ export class Domain {
   }
 
   #foreign(key: Value): -1 {
-    comparableWith(this.keys, key);
+    checkComparableWith(this.keys, key);
     return -1;
   }
 
@@ -285,7 +314,9 @@ export class Domain {
 }
 
 const sequences: Domain[] = [];
-/** Those of longer ones are made anew: all lengths of a log that grows would take the square of it. */
+/**
+ * Longer domains are not cached: caching every length of a growing log would take quadratic memory.
+ */
 const sequenceMax = 1_000;
 
 export function sequenceDomain(length: number): Domain {
@@ -297,7 +328,7 @@ export function sequenceDomain(length: number): Domain {
   return made;
 }
 
-/** Functions over equal domains share one, as long as not too many have been seen. */
+/** Interned domains, by hash. The cache is cleared when it exceeds its limit. */
 const domains = new Map<number, Domain[]>();
 const domainsMax = 10_000;
 
@@ -320,23 +351,29 @@ function domainOf(set: SetValue): Domain {
 export const isRecord = ({ keys }: Domain): boolean =>
   keys.length > 0 && keys.every((key) => key instanceof Atom && !key.isModel);
 
-/** Other arguments: TLC looks at those of as many, and at all of a record. */
+/**
+ * Called when two functions with different domains are compared. Throws where TLC would: it
+ * compares the keys if the sizes are equal, or if a record is compared with a tuple.
+ */
 function otherDomain(a: Domain, b: Domain): false {
   if (a.size === 0 || b.size === 0) return false;
   if (a.size !== b.size && !(b.isSequence && isRecord(a))) return false;
   const ours = a.keys[0]!;
   const theirs = b.keys[0]!;
   comparable(ours, theirs);
-  // TLC stops there or not, by how the tuple or the record was made.
+  // Whether TLC fails here depends on how the tuple or the record was built.
   if ((isModel(ours) && b.isSequence) || (isModel(theirs) && (a.isSequence || isRecord(a))))
     throw new UnsupportedError('a function of model values compared with a tuple or a record');
   return false;
 }
 
-/** A function that may be known by its rule alone. */
+/** Any function, including a lazily evaluated one. */
 export abstract class FcnLike extends Composite {
   abstract apply(argument: Value): Value;
-  /** Throws where it cannot be made. */
+  /**
+   * Materializes the function as an explicit table of values. Throws if its domain cannot be
+   * enumerated.
+   */
   abstract made(): Fcn;
 
   hashOf(): number {
@@ -352,7 +389,7 @@ export abstract class FcnLike extends Composite {
   }
 }
 
-/** A function value by value; sequences, tuples and records are some. */
+/** A function with explicitly stored values. Sequences, tuples and records are functions too. */
 export class Fcn extends FcnLike {
   declare readonly domain: Domain;
   declare readonly values: readonly Value[];

@@ -7,7 +7,7 @@ import type { PartialState, State } from '../../engine/program.ts';
 import { UnsupportedError } from '../../engine/refused.ts';
 import { runtime } from '../../engine/runtime.ts';
 import { spend } from '../../engine/value/budget.ts';
-import { attempted, truth } from '../../engine/value/given.ts';
+import { falseOnError, truth } from '../../engine/value/given.ts';
 import { MetOrder, type OrderRules } from '../../engine/value/tlcOrder.ts';
 import { string, hashOf, before, type Value, type Atom } from '../../engine/value/value.ts';
 import type { Span } from '../../spec/syntax.ts';
@@ -17,12 +17,12 @@ export type { PartialState, State };
 export interface Entry {
   readonly name: string;
   readonly span: Span;
-  /** The name of the compiled function. */
+  /** The name of the compiled function that evaluates it. */
   readonly entry: string;
 }
 
 export interface ExpressionEntry extends Entry {
-  /** It has primes, and is evaluated on the step into a state. */
+  /** Whether the expression has primes, and is therefore evaluated on the step into a state. */
   readonly isAction: boolean;
 }
 
@@ -54,7 +54,7 @@ export interface ModelData extends UnitData {
 }
 
 export type Functions = Readonly<Record<string, (...args: unknown[]) => unknown>>;
-/** The value of the engine's `factoryText`. */
+/** The function that the engine's `factoryText` evaluates to. */
 export type Factory = (...given: readonly unknown[]) => Functions;
 
 export interface Compiled<Data extends UnitData = UnitData> {
@@ -70,7 +70,10 @@ export function setStates(functions: Functions, now: State, next: PartialState):
 
 const sortedNumbers = new WeakMap<readonly Value[], readonly Value[]>();
 
-/** The engine orders a set by hash, in which no one could page to a given number. */
+/**
+ * Sorts a set of integers. The engine orders sets by hash, so a user could not otherwise page to a
+ * given number.
+ */
 function ascending(items: readonly Value[]): readonly Value[] {
   if (typeof items[0] !== 'number') return items;
   if (!sortedNumbers.has(items)) {
@@ -80,7 +83,10 @@ function ascending(items: readonly Value[]): readonly Value[] {
   return sortedNumbers.get(items)!;
 }
 
-/** The spec gets no access to files, the environment or other programs. */
+/**
+ * Creates the compiled functions. The spec gets no access to files, the environment or other
+ * programs.
+ */
 export function instantiate({ data, order, factory }: Compiled, next: Value[] = []): Functions {
   const { literals, objects } = decodeLiterals(data);
   const tlcOrder = new MetOrder(order);
@@ -108,7 +114,10 @@ class Attempt {
   readonly outcomes = new Map<number, boolean>();
   last: number | undefined;
 
-  /** A conjunct that holds for some choice is not what disables the action, and later ones are never reached. */
+  /**
+   * The conjuncts that never held. One that held for some choice does not disable the action, and
+   * those after a false one are never reached.
+   */
   get neverHeld(): number[] {
     return [...this.outcomes].filter(([, held]) => !held).map(([conjunct]) => conjunct);
   }
@@ -120,7 +129,10 @@ class Attempt {
   }
 }
 
-/** Follows the evaluation of an action: its arguments, what `\E` has chosen, and which conjuncts hold. */
+/**
+ * Records the evaluation of an action: its arguments, the values that `\E` has chosen, and which
+ * conjuncts hold. Compiled code calls its methods by name.
+ */
 export class Trail {
   readonly picked: NamedValue[] = [];
   /** The quantifiers and conjuncts around the action. */
@@ -133,11 +145,11 @@ export class Trail {
     if (attemptsMax > 0) this.current = this.outer;
   }
 
-  /** Omits arguments that have no finite value. */
+  /** The current action's arguments, without those that have no finite value. */
   get args(): NamedValue[] {
     const args: NamedValue[] = [];
     for (const [{ text: name }, evaluate] of this.#args)
-      attempted(() => {
+      falseOnError(() => {
         const value = evaluate();
         hashOf(value);
         args.push({ name, value });
@@ -187,11 +199,11 @@ export interface Step {
   readonly state: State;
 }
 
-/** Returns whether to continue. */
+/** Returns whether to continue the enumeration. */
 type Visitor<T> = (found: T) => boolean;
 
 export interface StepFilter {
-  /** Default: all. */
+  /** The actions to run. Default: all. */
   readonly actions?: readonly string[] | undefined;
   /** Initial states are tested for these values instead of enumerated. */
   readonly known?: PartialState;
@@ -199,7 +211,10 @@ export interface StepFilter {
 }
 
 const stopped = new Error('the visitor stopped the enumeration');
-/** In the budget's units: a visitor does much more than one iteration of a quantifier. */
+/**
+ * The cost of one visit in the budget's units. A visitor does much more than one iteration of a
+ * quantifier.
+ */
 const visitCost = 20;
 
 /** Unlike `=`, this accepts values of different types. */

@@ -36,8 +36,8 @@ const searching = `
 
 const cases: readonly (readonly [what: string, expression: string, said: RegExp])[] = [
   ['an operator without an end', 'Down(1)', /the recursion is too deep/],
-  ['a choice of nothing', String.raw`CHOOSE y \in {1, 2} : y > 2`, /CHOOSE of which no element/],
-  ['a large choice of nothing', String.raw`CHOOSE y \in 1..100000 : y < 0`, /CHOOSE of which/],
+  ['a choice of nothing', String.raw`CHOOSE y \in {1, 2} : y > 2`, /CHOOSE finds no matching element/],
+  ['a large choice of nothing', String.raw`CHOOSE y \in 1..100000 : y < 0`, /CHOOSE finds no/],
   ['a set of a billion', 'IF {y \\in 1..1000000000 : y < 0} = {} THEN 1 ELSE 2', /1000000000 elem/],
   ['all sets of 40 elements', String.raw`Cardinality(SUBSET (1..40) \ {{}})`, /SUBSET of \d+ elem/],
   ['calls that double', 'Both(60)', /more time/],

@@ -186,7 +186,7 @@ Next == Go`;
     ['Deep(1) = 0', /Bad \(Without\.tla:\d+\) has no value: the recursion is too deep/],
     ['x \\in SUBSET (1..40)', /has no value: the integer 0 where a set should be/],
     ['Cardinality(SUBSET (1..40)) = x', /has no value: SUBSET of 1099511627776 elements/],
-    ['(CHOOSE y \\in {1} : y = 2) = x', /has no value: a CHOOSE of which no element/],
+    ['(CHOOSE y \\in {1} : y = 2) = x', /has no value: CHOOSE finds no matching element/],
     ['Head(<<>>) = x', /has no value: Head of the empty sequence/],
   ])('says why %s has no value, at once', async (expression, reason) => {
     const module = await specIn(
