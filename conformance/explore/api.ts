@@ -1,11 +1,14 @@
-// What the explorer's page asks of a model. The server answers over HTTP, and an offline page answers
-// by itself. Everything is JSON, and values are TLA+ text.
+// The API between the explorer's page and a model. The server implements it over HTTP, and an
+// offline page implements it locally. All data is JSON, and values are TLA+ text.
 
 import type { ShownStep } from '../report/reportPage.ts';
 import type { Span } from '../spec/syntax.ts';
 import type { StateText } from '../value/stepText.ts';
 
-/** A node of the tree of visited paths. 0 is the root, whose children are the first states. */
+/**
+ * A node of the tree of visited paths. 0 is the root, whose children are the first states of the
+ * paths.
+ */
 export type NodeId = number;
 
 export type { StateText };
@@ -15,7 +18,7 @@ export type StepKey = string;
 
 export interface Overview {
   readonly title: string;
-  /** Grows with each successful reload, which invalidates all node ids. */
+  /** Incremented by each successful reload, which invalidates all node ids. */
   readonly revision: number;
   /** Why the latest reload failed. The previous model stays in use. */
   readonly error?: string | undefined;
@@ -23,12 +26,15 @@ export interface Overview {
   /** Module texts by name. */
   readonly sources: Readonly<Record<string, string>>;
   readonly hasCode: boolean;
-  /** Expressions to show at first. An offline page can evaluate only these and `definitions`. */
+  /**
+   * The expressions that are watched initially. An offline page can evaluate only these and
+   * `definitions`.
+   */
   readonly watches: readonly string[];
   /** State expressions that are already compiled. */
   readonly definitions: readonly string[];
   readonly isOffline: boolean;
-  /** Failures and saved scenarios; the first opens at the start. */
+  /** Failures and saved scenarios. The first one is opened at startup. */
   readonly scenarios: readonly { readonly title: string; readonly description: string }[];
   /** The scenario that the server opened last, for any of its pages. */
   readonly scenario?: number | undefined;
@@ -38,7 +44,10 @@ export interface Overview {
 export interface PathStep extends Omit<ShownStep, 'state' | 'changes' | 'apart'> {
   readonly node: NodeId;
   readonly key: StepKey;
-  /** Such as a violated invariant, a difference from the code, or a step that the spec rejects. */
+  /**
+   * A problem at this step, such as a violated invariant, a difference from the code, or rejection
+   * by the spec.
+   */
   readonly problem?: string | undefined;
 }
 
@@ -58,7 +67,7 @@ export interface ActionStatus {
   readonly name: string;
   readonly span: Span;
   readonly isEnabled: boolean;
-  /** Also for an enabled action: the guards that rule out its other arguments. */
+  /** The guards that are false. For an enabled action, these rule out its other arguments. */
   readonly falseGuards: readonly FalseGuard[];
   readonly firstPage?: Awaited<ReturnType<ExplorerApi['successors']>> | undefined;
   readonly error?: string | undefined;
@@ -88,7 +97,7 @@ export interface Successor extends Omit<ShownStep, 'state' | 'apart'> {
 export type Evaluation = { readonly value: string } | { readonly error: string };
 
 export interface SearchResult {
-  /** `exhausted` only if every state reachable from the start was examined. */
+  /** The status is `exhausted` only if every state reachable from the start was examined. */
   readonly status: 'running' | 'found' | 'exhausted' | 'limit';
   readonly states: number;
   /** What was found, which limit applied, or what the search did not check. */
@@ -99,11 +108,17 @@ export interface SearchResult {
 
 /** Each method rejects with an Error whose message is meant for the user. */
 export interface ExplorerApi {
-  /** With `wait`, answers when `revision` or `error` differs from it, or after some seconds. */
+  /**
+   * With `wait`, this is a long poll: it returns when `revision` or `error` differs from it, or
+   * after a few seconds.
+   */
   overview(request: { wait?: Pick<Overview, 'revision' | 'error'> }): Promise<Overview>;
-  /** Switches to the scenario's model if it has another, which starts a new revision. */
+  /**
+   * Opens a scenario. If it uses another model, switches to that model, which starts a new
+   * revision.
+   */
   scenario(request: { index: number }): Promise<Path>;
-  /** Takes as many of the steps as are possible, and returns those. */
+  /** Takes as many of the steps as are possible, and returns the steps taken. */
   follow(request: {
     from: NodeId;
     keys: readonly StepKey[];
@@ -122,7 +137,10 @@ export interface ExplorerApi {
     expression: string;
     nodes: readonly NodeId[];
   }): Promise<readonly Evaluation[]>;
-  /** Without a goal, looks for a violation. Each call works briefly; repeat it while `running`. */
+  /**
+   * Without a goal, looks for a violation. Each call works briefly, so repeat it while the status
+   * is `running`.
+   */
   search(request: { from: NodeId; goal?: string }): Promise<SearchResult>;
   /** The server writes `file` within the project. An offline page returns `text` to download. */
   save(request: {

@@ -1,6 +1,6 @@
-// The entry of the process that hosts a binding. See bindingProcess.ts.
+// The entry point of the child process that hosts a binding. See bindingProcess.ts.
 
-// Not the globals, which the code may replace with fake timers.
+// The timers are imported because the code under test may replace the globals with fakes.
 import { clearInterval, setInterval } from 'node:timers';
 import { setImmediate } from 'node:timers/promises';
 import {
@@ -25,7 +25,7 @@ import {
   type SentPath,
 } from './hostProtocol.ts';
 
-// Code that announces itself to a process manager must not write to this channel.
+// Hides the IPC channel, so that code that reports to a process manager does not write to it.
 const send: (message: HostMessage) => void = process.send!.bind(process);
 delete process.send;
 
@@ -34,14 +34,14 @@ const nodes: PathNode[] = [];
 let binding: AnyBinding | AnyRunningBinding;
 let seed: number;
 let code: CodeRunner | undefined;
-/** Thrown where nothing awaits it, and not yet reported. */
+/** An uncaught error that has not been reported yet. */
 let stray: Error | undefined;
 
 async function reach({ added, node }: SentPath): Promise<PathNode> {
   for (const { parent, ...rest } of added) {
     nodes.push({ ...rest, parent: parent === undefined ? undefined : nodes[parent] });
     await code!.at(nodes.at(-1)!);
-    // Lets heartbeats through while a restarted host repeats a long path.
+    // Lets heartbeats through while a restarted host replays a long path.
     await setImmediate();
   }
   return nodes[node]!;
@@ -66,7 +66,8 @@ const host: Host = {
 };
 
 async function handle({ id, method, argument }: HostRequest): Promise<void> {
-  // Loading has no time limit of its own, so it must not count as a sign of life.
+  // Loading has no time limit of its own, so it sends no heartbeats, and the parent's timeout
+  // applies.
   const heartbeat = method === 'load' ? undefined : setInterval(() => send({}), heartbeatMs);
   try {
     const answer: unknown = await host[method](argument as never);

@@ -1,5 +1,6 @@
-// Runs a binding in a process of its own. An endless loop or a crash is then an error at one step,
-// and a reload sees every edit, whereas Node never evaluates a JavaScript module twice.
+// Runs a binding in a child process. An endless loop or a crash is then only an error at one step.
+// A reload also sees every edit, which it would not in this process, because Node never evaluates a
+// JavaScript module twice.
 
 import { type ChildProcess, fork } from 'node:child_process';
 import { type Reply, thrownAgain } from '../../model/workerJob.ts';
@@ -38,7 +39,7 @@ export class BindingProcess implements CodeSide {
   /** Known once the binding is loaded. */
   #stepMs: number | undefined;
   #isClosed = false;
-  /** Paths that would only crash the next process too. */
+  /** Paths that have failed, and would crash a restarted process too. */
   readonly #failed = new WeakSet<PathNode>();
 
   constructor(private readonly source: BindingSource) {
@@ -83,7 +84,7 @@ export class BindingProcess implements CodeSide {
     }
   }
 
-  /** Gives the binding's `stop` and `close` their time, then ends whatever is left. */
+  /** Waits for the binding's `stop` and `close`, up to a timeout, and then kills the process. */
   async close(): Promise<void> {
     this.#isClosed = true;
     if (this.#stepMs !== undefined)
@@ -107,11 +108,13 @@ export class BindingProcess implements CodeSide {
 }
 
 /**
- * One process that hosts a binding. Every request ends in an answer or an error, and neither the
+ * One process that hosts a binding. Every request ends in a reply or an error, and neither the
  * process nor the programs that it starts outlive Bisim.
  */
 class HostProcess {
-  /** The call that the latest request offered last. */
+  /**
+   * The last call that the current request has offered to the code. A crash is attributed to it.
+   */
   lastOffer: Call | undefined;
   readonly #child: ChildProcess;
   readonly #pending = new Map<number, (reply: Reply<unknown> | undefined) => void>();
@@ -126,7 +129,7 @@ class HostProcess {
       detached: process.platform !== 'win32',
       execArgv: [],
       serialization: 'advanced',
-      // What the code prints goes to stderr, because stdout is for the report.
+      // The code's output goes to stderr, because stdout is reserved for the report.
       stdio: ['ignore', 2, 2, 'ipc'],
     }));
     const releases = [guard({ pid: child.pid }), watch(child.pid)];
@@ -146,7 +149,7 @@ class HostProcess {
     return this.#endReason !== undefined;
   }
 
-  /** Kills the process if it shows no sign of life for `limitMs`. */
+  /** Sends a request. Kills the process if it sends no message for `limitMs`. */
   async ask<M extends keyof Host>(
     method: M,
     argument: Parameters<Host[M]>[0],
@@ -168,7 +171,7 @@ class HostProcess {
     return reply.answer as Awaited<ReturnType<Host[M]>>;
   }
 
-  /** Includes only the nodes that the process has not received yet. */
+  /** Encodes a path, including only the nodes that the process has not received yet. */
   pathTo(node: PathNode): SentPath {
     const numbers = this.#numbers;
     const added = stepsAfter((at) => numbers.has(at), node).map((step) => {
@@ -186,7 +189,10 @@ class HostProcess {
     for (const settle of this.#pending.values()) settle(undefined);
   }
 
-  /** Counts ticks, which unlike a clock stop while the server itself is busy. */
+  /**
+   * Counts timer ticks instead of reading a clock, so that time in which the server itself is busy
+   * does not count.
+   */
   #killWhenSilent(limitMs: number): NodeJS.Timeout {
     let [seen, silentMs] = [this.#messages, 0];
     return setInterval(() => {

@@ -7,8 +7,8 @@ import type { GivenStep, PathVerdict } from '../model/givenPath.ts';
 
 /**
  * Follows one path through a spec, without code or model checking. `spec` is relative to the test
- * file, and values are TLA+ text. If the spec rejects a state, the actions alone are followed too,
- * so that an unrelated edit does not hide a violation. Liveness is not checked.
+ * file, and values are TLA+ text. If the spec rejects a state, the path is also followed by its
+ * actions alone, so that an unrelated edit does not hide a violation. Liveness is not checked.
  */
 export async function checkPath(
   spec: string,

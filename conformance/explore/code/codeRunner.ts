@@ -1,7 +1,7 @@
-// Runs any kind of code along the explorer's paths, through its `Driver`. The code's state is carried
-// along a path, and the first result that matches continues it. An instance that cannot be copied
-// stays open between requests, and going back restarts it and repeats the calls.
-// This also runs in a browser, so it imports no driver.
+// Runs any kind of code along the explorer's paths, through its `Driver`. The code's state is
+// carried along a path: at each step, the first result that matches the model is used. An instance
+// that cannot be copied stays open between requests, and going back restarts it and replays the
+// calls. This file also runs in a browser, so it imports no driver.
 
 import type { EdgeLabel } from '../../graph/graph.ts';
 import { own } from '../../replay/actionInvoker.ts';
@@ -32,7 +32,7 @@ interface CodeRunnerOptions {
   /** Adds the arguments that an action picks with `\E`, which `parameterNames` must then include. */
   readonly picked?: PickedLabels | undefined;
   readonly parameterNames?: ModelSignature['parameterNames'];
-  /** Called before each offer, so that a crash can be attributed to it. */
+  /** Called before each call is offered to the code, so that a crash can be attributed to it. */
   readonly onOffer?: (call: Call) => void;
   /** Called before each call, to let timers and signals through on a long path. */
   readonly pause?: () => Promise<void>;
@@ -78,7 +78,7 @@ function openExecution(driver: Driver): Promise<OpenExecution> {
 export class CodeRunner implements CodeSide {
   readonly running: CodeSide['running'];
   readonly #values: ValueTable;
-  /** Its graph has one node, the model's state in which the next instance starts. */
+  /** The driver's graph has one node: the model state in which the next instance starts. */
   readonly #driver: Driver;
   readonly #reader: RowReader;
   readonly #where: FailureLocator;
@@ -133,14 +133,14 @@ export class CodeRunner implements CodeSide {
           steps.push({ ...call, action: outcome, state: this.#where.view(row) });
       } catch (error) {
         steps.push({ ...call, state: this.#where.view(position.row), error: messageOf(error) });
-        // Each further offer might take as long to time out.
+        // Stop here, because each further call might also run until its timeout.
         if (this.running) break;
       }
     }
     return steps;
   }
 
-  /** Also ends a path that is under way. */
+  /** Also aborts a path that is in progress. */
   close(): Promise<void> {
     this.#isClosed = true;
     this.#driver.release();
@@ -174,7 +174,7 @@ export class CodeRunner implements CodeSide {
     if (label === undefined) return this.#skip(node);
     const all = this.#completions(label, from);
     const explaining = all.find(({ rows }) => rows?.some((row) => row.join() === wanted.join()));
-    // No picked value explains a step that only the code takes.
+    // If no picked value explains the step, only the code takes it, so all values are tried.
     const labels = (explaining ? [explaining] : all).map((each) => each.label);
     const others: Move[] = [];
     for await (const move of this.#moves(position, labels, wanted)) {
@@ -185,7 +185,7 @@ export class CodeRunner implements CodeSide {
     const isControlOnly =
       from.join() !== wanted.join() &&
       this.#reader.isControlOnly(Int32Array.of(...from, ...wanted), 0, from.length);
-    // Running code cannot take back a step that it has made instead.
+    // Running code cannot undo a different step that it has taken.
     if (isControlOnly && !(this.running && others.length > 0)) return unchanged;
     if (others.length === 0) return { result: { ...unchanged.result, instead: false } };
     const { result: shown, nearest } = this.#nearest(node, others);
@@ -194,7 +194,10 @@ export class CodeRunner implements CodeSide {
     return { result: { ...shown, instead, ...(note && { note }) } };
   }
 
-  /** Replay reaches the states after an ignored action through `decode`. */
+  /**
+   * Skips an action that the binding ignores. As in replay, the state after it is built with
+   * `decode`.
+   */
   async #skip(node: PathNode): Promise<Reached> {
     const decode = (calls: CodeCalls): Observation | undefined =>
       calls.decode?.(this.parsed(node.state));
@@ -213,8 +216,9 @@ export class CodeRunner implements CodeSide {
   }
 
   /**
-   * The calls that the code must refuse, as in replay, and the enabled ones. An enabled call costs
-   * running code a restart, so it is offered only if one of its choices could be a forbidden one.
+   * Selects the calls to offer: those that the code must refuse, as in replay, and the enabled
+   * ones. An enabled call costs running code a restart, so it is offered only if one of its choices
+   * could be forbidden.
    */
   #offered(node: PathNode, calls: readonly OfferedCall[]): EdgeLabel[] {
     const { actions, choices = {} } = this.binding;
@@ -239,13 +243,19 @@ export class CodeRunner implements CodeSide {
       .map(({ label }) => label);
   }
 
-  /** The calls that the code receives for a label. With picked arguments, also where each leads. */
+  /**
+   * Returns the calls that the code receives for a label. With picked arguments, also returns the
+   * states to which each call leads.
+   */
   #completions(label: EdgeLabel, from: Int32Array): { label: EdgeLabel; rows?: Int32Array[] }[] {
     const { picked } = this.options;
     return picked?.isPicking(label) ? picked.completions(label, from) : [{ label }];
   }
 
-  /** The results of each choice that the code accepts. The instance stays at the last one read. */
+  /**
+   * Yields the results of each choice that the code accepts. The instance stays in the state that
+   * was yielded last.
+   */
   async *#moves(
     from: Position,
     labels: readonly EdgeLabel[],
@@ -297,7 +307,10 @@ export class CodeRunner implements CodeSide {
     return positions;
   }
 
-  /** A failure ends the instance, and is thrown with the driver's diagnosis. */
+  /**
+   * Runs `work` on the instance. A failure stops the instance, and is rethrown with the driver's
+   * diagnosis.
+   */
   async #call<T>(work: (calls: CodeCalls) => Awaitable<T>): Promise<T> {
     if (this.#isClosed) throw new Error(stopped);
     try {
@@ -314,7 +327,7 @@ export class CodeRunner implements CodeSide {
     await (await execution)?.end(error);
   }
 
-  /** Undefined if the binding does not implement the action, or an argument is unknown. */
+  /** Returns undefined if the binding does not implement the action, or an argument is unknown. */
   #label({ action = '', args }: Call | PathNode): EdgeLabel | undefined {
     const names = own(this.signature.parameterNames, action);
     if (names === undefined || this.binding.ignored?.includes(action) === true) return undefined;
@@ -330,7 +343,7 @@ export class CodeRunner implements CodeSide {
     return Int32Array.from(this.signature.variables, (name) => this.#values.parse(state[name]!));
   }
 
-  /** Ignores hidden variables. */
+  /** Compares two states, ignoring hidden variables. */
   #equal(a: Int32Array, b: Int32Array): boolean {
     return this.#reader.equal(a, b, 0);
   }

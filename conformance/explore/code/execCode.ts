@@ -1,4 +1,4 @@
-// A program in any language (`--exec`) beside the model.
+// Runs an external program in any language (`--exec`) alongside the model.
 
 import { setImmediate } from 'node:timers/promises';
 import { driverFor } from '../../replay/driver.ts';
@@ -33,7 +33,8 @@ export function execCode(
   return {
     running: code.running,
     at(node) {
-      // JSON does not distinguish sets from sequences: the model's states so far decide.
+      // JSON does not distinguish sets from sequences, so the types are inferred from the model's
+      // states so far.
       for (const [name, value] of Object.entries(code.parsed(node.state)))
         replies.learn(name, value);
       return code.at(node);

@@ -1,4 +1,4 @@
-// Writes a path as a vitest test. Everything from a spec or a file name goes through `literal`.
+// Writes a path as a Vitest test. All text from a spec or a file name is escaped with `literal`.
 
 import type { ExecProgram, ReplayTraceOptions } from '../../vitest/replayTrace.ts';
 import type { GivenStep } from '../model/givenPath.ts';
@@ -21,7 +21,7 @@ interface CodeTest {
 /** Vitest and Vite act on these wherever they appear in a file, even inside a string. */
 const directives = /@|import\.meta|process\.env|sourceMappingURL|[\u2028\u2029]/g;
 
-/** JSON as JavaScript with the same meaning. */
+/** Converts JSON to a JavaScript literal with the same value. */
 function literal(json: string): string {
   const escaped = (text: string): string =>
     `${text.slice(0, -1)}\\u${text
@@ -52,7 +52,10 @@ it(${value(`the code conforms to ${title}`)}, async () => {
 `;
 }
 
-/** A violation may be fixed by forbidding its path. Any other path must remain possible. */
+/**
+ * A fix may remove a violation by forbidding its path. A path without a violation must remain
+ * possible.
+ */
 export function specTest({ title, spec, steps, violations, options }: SpecTest): string {
   const isViolation = violations.length > 0;
   const name = isViolation

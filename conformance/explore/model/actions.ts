@@ -1,4 +1,5 @@
-// What each action can do in one state. Nothing here enumerates more successors than it needs.
+// Determines which steps each action allows in one state, enumerating no more successors than
+// needed.
 
 import type { ActionStatus, FalseGuard } from '../api.ts';
 import type { Call, OfferedCall } from './codeSide.ts';
@@ -11,11 +12,11 @@ export interface Survey {
   readonly status: ActionStatus;
   /** The arguments that were tried, enabled or not. */
   readonly calls: readonly OfferedCall[];
-  /** Whether a limit may have cut `calls` short. */
+  /** Whether a limit or an error may have truncated `calls`. */
   readonly isPartial: boolean;
 }
 
-/** Of an action's argument lists, and of its successors. */
+/** The limit on both the argument lists and the successors that are examined for one action. */
 const surveyedMax = 1_000;
 const falseGuardsMax = 100;
 /** Longer lists keep the engine's order, since sorting them would need all of their steps. */
@@ -69,7 +70,7 @@ export function survey(
   };
 }
 
-/** Names the actions for which the code is not offered every call. */
+/** Returns a note that names the actions whose calls were not all offered to the code. */
 export function uncheckedCalls(surveys: readonly Survey[]): string | undefined {
   const names = surveys.filter(({ isPartial }) => isPartial).map(({ status }) => status.name);
   return names.length === 0

@@ -1,5 +1,6 @@
-// What the spec allows the code to do, by replay's rules. Running code with hidden variables may be
-// in any state that the same calls reach and that looks the same, not only in the path's own.
+// Decides which steps the spec allows the code to take, by the same rules as replay. Running code
+// with hidden variables need not be in the path's own state: it may be in any state that the same
+// calls reach and that has the same visible variables.
 
 import {
   type CodeResult,
@@ -25,7 +26,7 @@ export class AllowedSteps {
     this.parameterNames = (running ?? model.data).parameterNames;
   }
 
-  /** The call that the code receives for a step, with any result. */
+  /** Returns a pattern for the call that the code receives for a step, with any resulting state. */
   callOf({ action, args, picked }: Step): Pattern {
     const names = this.model.hasAction(action) ? (this.parameterNames[action!] ?? []) : [];
     const all = [...args, ...picked];
@@ -36,7 +37,7 @@ export class AllowedSteps {
     };
   }
 
-  /** The steps that fit, from every state in which the code may be. */
+  /** Returns the steps that match the pattern, from every state in which the code may be. */
   matching(node: TreeNode | undefined, pattern: Pattern): ReturnType<typeof matchingSteps> {
     const all = this.#states(node).map((from) => matchingSteps(this.model, from, pattern));
     return {
@@ -45,7 +46,10 @@ export class AllowedSteps {
     };
   }
 
-  /** Whether running code may leave the path at `node` in this way. */
+  /**
+   * Whether running code may diverge from the path at this node, by refusing the step or taking
+   * another.
+   */
   allowsLeaving(
     { parent, step }: TreeNode,
     instead: CodeResult['instead'],

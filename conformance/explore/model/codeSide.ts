@@ -1,4 +1,4 @@
-// What the explorer asks of an implementation. Values are canonical TLA+ text.
+// The interface through which the explorer runs an implementation. Values are canonical TLA+ text.
 
 import type { ShownStep } from '../../report/reportPage.ts';
 import type { StateText } from '../api.ts';
@@ -10,7 +10,7 @@ export interface Call {
 
 /** The last step of a path. A node is always the same object, so it can key a WeakMap. */
 export interface PathNode {
-  /** Both are undefined for a first state. */
+  /** `parent` and `action` are undefined for a first state. */
   readonly parent: PathNode | undefined;
   readonly action: string | undefined;
   /** All arguments, including those that depend on the state. */
@@ -20,7 +20,7 @@ export interface PathNode {
   readonly state: StateText;
 }
 
-/** The steps up to `node` that come after the last known one, in order. */
+/** Returns the steps after the last known one, up to and including `node`. */
 export function stepsAfter<N extends { readonly parent: N | undefined }>(
   isKnown: (node: N) => boolean,
   node: N,
@@ -31,7 +31,10 @@ export function stepsAfter<N extends { readonly parent: N | undefined }>(
 }
 
 export interface CodeResult {
-  /** Without hidden variables. Of several outcomes, the one nearest to the model. */
+  /**
+   * The code's state, without hidden variables. If there are several outcomes, this is the nearest
+   * to the model.
+   */
   readonly state?: StateText;
   /** The driver's diagnosis of an exception, a timeout or an invalid state. */
   readonly error?: string;
@@ -39,12 +42,12 @@ export interface CodeResult {
   readonly note?: string;
   /** All initial states of the code. */
   readonly initial?: readonly StateText[];
-  /** What the code did in place of the step: the action that it took, or false for a refusal. */
+  /** What the code did instead of the step: the action that it took, or false if it refused. */
   readonly instead?: string | false;
 }
 
 export interface OfferedCall extends Call {
-  /** Whether the spec has a step for it. */
+  /** Whether the spec has a step for this call. */
   readonly isEnabled?: boolean;
 }
 
@@ -54,7 +57,10 @@ export interface CodeStep extends Call {
   readonly error?: string;
 }
 
-/** Running code takes one path, which need not be the one that the user has chosen. */
+/**
+ * Describes running code, which takes a single path that may differ from the one that the user has
+ * chosen.
+ */
 export interface RunningTraits {
   readonly hidden: readonly string[];
   readonly refines: boolean;
@@ -66,15 +72,20 @@ export interface CodeSide {
   readonly running?: RunningTraits | undefined;
   /** Runs the code to the end of a path. Called once per node, after its parent, one at a time. */
   at(node: PathNode): Promise<CodeResult>;
-  /** Every step that the code takes for these calls. The explorer keeps those that the spec forbids. */
+  /**
+   * Returns every step that the code takes for these calls. The explorer shows those that the spec
+   * forbids.
+   */
   steps?(node: PathNode, calls: readonly OfferedCall[]): Promise<readonly CodeStep[]>;
 }
 
 /** What a binding needs to know about a model. */
 export interface ModelSignature {
   readonly variables: readonly string[];
-  /** Those that have a finite value. */
+  /** The constants that have a finite value. */
   readonly constants: StateText;
-  /** By action, the arguments that a binding receives: those that do not depend on the state. */
+  /**
+   * The parameters that a binding receives for each action: those that do not depend on the state.
+   */
   readonly parameterNames: Readonly<Record<string, readonly string[]>>;
 }

@@ -15,6 +15,7 @@ import { treeKey, type TreeNode } from './tree.ts';
 
 export interface Compared {
   readonly code: CodeResult;
+  /** The differences between the code's state and the model's. */
   readonly apart?: ShownStep['apart'];
   /** At a step that the spec rejects: the model's nearest result, or its state before the step. */
   readonly modelState?: State;
@@ -44,7 +45,10 @@ export class Comparison {
     });
   }
 
-  /** The steps that only the code takes. Once it differs from the model, these would say nothing new. */
+  /**
+   * Returns the steps that only the code takes. They are not searched for once the code differs
+   * from the model, because they would add no information.
+   */
   async forbiddenSteps(
     node: TreeNode,
     calls: readonly OfferedCall[],
@@ -120,7 +124,7 @@ export class Comparison {
     }
   }
 
-  /** False if a limit or an error leaves it open. */
+  /** Whether the spec forbids the step. False if a limit or an error prevents a decision. */
   #forbids(from: TreeNode | undefined, pattern: Pattern): boolean {
     const { steps, doubt } = this.allowed.matching(from, pattern);
     return steps.length === 0 && doubt === undefined;
@@ -158,8 +162,9 @@ export class Comparison {
   }
 
   /**
-   * The state of a rejected step is not the model's, so the code is compared with the model's nearest
-   * result, or with its state before the step. Undefined for any other step.
+   * The state of a rejected step is not the model's, so the code is compared with the model's
+   * nearest result, or with its state before the step. Returns that state, or undefined for any
+   * other step.
    */
   #stateInPlaceOf(
     { parent, step, label }: TreeNode,

@@ -45,7 +45,7 @@ export interface ExplorerOptions {
   readonly precompiled?: readonly Compiled[];
   readonly code?: CodeSide | undefined;
   readonly scenarios?: readonly Scenario[] | undefined;
-  /** For one search. Default: a million. */
+  /** The limit on the states of one search. Default: a million. */
   readonly statesMax?: number;
 }
 
@@ -63,7 +63,10 @@ export class Explorer implements ExplorerApi {
   readonly #expressions: Expressions;
   readonly #allowed: AllowedSteps;
   readonly #comparison: Comparison | undefined;
-  /** The properties that exceeded the limit once. A long path would otherwise wait at every step. */
+  /**
+   * Properties that have exceeded the time limit once. They are skipped, or a long path would wait
+   * at every step.
+   */
   readonly #tooSlow = new Set<string>();
   #search: { readonly request: string; readonly run: Search } | undefined;
 
@@ -256,7 +259,7 @@ export class Explorer implements ExplorerApi {
     });
   }
 
-  /** What the spec alone says about the path to `node`. */
+  /** Checks the path to `node` against the spec alone, without the code. */
   verdict(node: NodeId): PathVerdict {
     const path = this.#tree.pathTo(node);
     const rejected = path.find(({ step }) => step.problem !== undefined);
@@ -277,7 +280,7 @@ export class Explorer implements ExplorerApi {
     return { allowed: allowed.length, violations: [...new Set(violations)] };
   }
 
-  /** Why the path to `node` no longer means anything in this spec. */
+  /** Returns why the path to `node` no longer applies to this spec, such as a removed action. */
   obsoleteReason(node: NodeId): string | undefined {
     return this.#tree
       .pathTo(node)
@@ -307,7 +310,7 @@ export class Explorer implements ExplorerApi {
     return nodes;
   }
 
-  /** The child with this key, or why there is none. */
+  /** Returns the child with this key, or a message that says why there is none. */
   async #child(parent: TreeNode | undefined, key: StepKey): Promise<TreeNode | string> {
     const known = this.#tree.child(parent, key);
     if (known !== undefined) return known;
@@ -346,7 +349,10 @@ export class Explorer implements ExplorerApi {
     return { ...this.#presenter.successor(from, step), key: treeKey(step) };
   }
 
-  /** One result per name in the cfg: that of its first part that does not hold. */
+  /**
+   * Returns one result per name in the cfg. A property with several parts reports the first that
+   * does not hold.
+   */
   #properties({ parent, step }: TreeNode): NodeView['invariants'] {
     const model = this.#model;
     const from = parent?.step.state;

@@ -4,7 +4,7 @@ import type { Value } from '../../engine/value/value.ts';
 import { instantiate, setStates, type Compiled, type State, type Model } from './model.ts';
 
 export interface Expression {
-  /** It has primes, and so has no value in a first state. */
+  /** Whether the expression has primes, and therefore no value in a first state. */
   readonly isAction: boolean;
   value(previous: State | undefined, state: State): Value;
 }
@@ -13,7 +13,10 @@ export type Compile = (expressions: readonly string[]) => Promise<Compiled>;
 
 export class Expressions {
   readonly #ready = new Map<string, Expression>();
-  /** Failures stay too, because the page asks again at every step and each attempt starts Java. */
+  /**
+   * Failed compilations stay cached too, because the page asks again at every step and each attempt
+   * starts Java.
+   */
   readonly #compiling = new Map<string, Promise<void>>();
 
   constructor(

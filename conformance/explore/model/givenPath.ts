@@ -13,10 +13,13 @@ export interface Scenario extends GivenPath {
   readonly description: string;
 }
 
-/** What a spec says about a path. */
+/** The result of checking a path against a spec. */
 export interface PathVerdict {
-  /** How many of its states, from the first, the spec allows. */
+  /** The number of leading states that the spec allows. */
   readonly allowed: number;
-  /** The invariants and action properties that fail in them, and a deadlock or error at their end. */
+  /**
+   * The invariants and action properties that fail in those states, and any deadlock or error after
+   * the last one.
+   */
   readonly violations: readonly string[];
 }

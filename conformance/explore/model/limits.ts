@@ -1,4 +1,5 @@
-// Every evaluation is limited, because it blocks the page or the server while it runs.
+// Time and memory limits. Every evaluation has them, because it blocks the page or the server while
+// it runs.
 
 import { isStackOverflow, isForTlc, LimitReached } from '../../engine/refused.ts';
 import { withinLate, type Allowance } from '../../engine/value/budget.ts';

@@ -58,7 +58,7 @@ async function moduleSources(
   return Object.fromEntries(sources);
 }
 
-/** Uses the same names and parameters as replay. */
+/** Splits Next into actions, with the same names and parameters as replay uses. */
 async function namedDisjuncts(
   files: ModelFiles,
   syntax: SpecSyntax,
@@ -183,7 +183,7 @@ function parseProblem({ message }: SpecError): string {
     .trim();
 }
 
-/** Parses typed expressions with SANY, as further definitions of the root module. */
+/** Parses the user's expressions with SANY, as additional definitions of the root module. */
 async function parseExpressions(
   { source, root, sources }: LoadedModules,
   texts: readonly string[],
@@ -192,7 +192,7 @@ async function parseExpressions(
     if (text.trim() === '') throw invalid('the expression is empty');
     if (text.length > lengthMax) throw invalid(`the expression exceeds ${lengthMax} characters`);
   }
-  // The span of the IF shows whether the text stayed inside it.
+  // The position of the ELSE branch shows whether the text stayed inside the parentheses.
   const added = texts.map((text, i) => `${nameAt(i)} == IF TRUE THEN (\n${text}\n) ELSE 0`);
   const extended = { ...sources, [root]: withDefinitions(sources[root]!, added.join('\n')) };
   const spec = {

@@ -24,14 +24,14 @@ export interface Pattern {
 }
 
 export interface MatchedStep extends Step {
-  /** Neither Init nor Next produces it. */
+  /** Whether the step is foreign: neither Init nor Next produces it. */
   readonly isForeign?: boolean;
   readonly problem?: string | undefined;
 }
 
 interface Matches {
   readonly steps: MatchedStep[];
-  /** Why there may be others. */
+  /** Why the list may be incomplete, such as a limit or an evaluation error. */
   readonly doubt: string | undefined;
 }
 
@@ -65,7 +65,8 @@ function fits(step: Step, pattern: Pattern): boolean {
 export function matchingSteps(model: Model, from: State | undefined, pattern: Pattern): Matches {
   const { action, state: known } = pattern;
   const isNamed = model.hasAction(action);
-  // Other tools may name a step differently, so its state decides if it has one.
+  // Other tools may name a step differently, so an unknown action is matched by its state, if it
+  // has one.
   if (from && action !== undefined && !isNamed && known.every((value) => value === undefined))
     return { steps: [], doubt: undefined };
   const wanted = known.includes(undefined) ? alternativesMax : 1;
@@ -98,7 +99,10 @@ export function foreignStep(
   };
 }
 
-/** The steps for the longest prefix that fits. Among several, the spec's first choice is preferred. */
+/**
+ * Returns the steps for the longest prefix that matches. Among several, the spec's first choice is
+ * preferred.
+ */
 function longestMatch(
   model: Model,
   from: State | undefined,
@@ -159,7 +163,10 @@ function rejectedStep(
   );
 }
 
-/** Returns one step for each pattern. A pattern that nothing fits becomes a foreign step. */
+/**
+ * Returns one step for each pattern. A pattern that no step of the spec matches becomes a foreign
+ * step.
+ */
 export function matchPath(
   model: Model,
   from: State | undefined,
@@ -176,7 +183,10 @@ export function matchPath(
   return path;
 }
 
-/** What is not checked about a path. Throws if the spec would invent values for renamed variables. */
+/**
+ * Returns a note on the parts of a path that are not checked. Throws if the spec would invent
+ * values for renamed variables.
+ */
 export function importNote(
   { steps, lasso, note }: GivenPath,
   variables: readonly string[],
@@ -184,7 +194,8 @@ export function importNote(
   const given = [...new Set(steps.flatMap(({ state = {} }) => Object.keys(state)))];
   const unknown = given.filter((name) => !variables.includes(name));
   const knownCount = given.length - unknown.length;
-  // A saved failure may show an ALIAS, and never looks like a clean path.
+  // A saved failure may show an ALIAS, so one known variable suffices: it cannot be mistaken for a
+  // passing path.
   const required = steps.some(({ problem }) => problem) ? 1 : variables.length;
   if (unknown.length > 0 && knownCount < required)
     throw new Error(
@@ -198,7 +209,10 @@ export function importNote(
   return notes.filter(Boolean).join(' ') || undefined;
 }
 
-/** What a step refers to that no longer exists, as opposed to being disabled. */
+/**
+ * Describes the action or argument that a rejected step refers to, if it no longer exists rather
+ * than being disabled.
+ */
 export function missingPart(
   model: Model,
   presenter: Presenter,

@@ -15,7 +15,10 @@ type Pair = readonly [Value, Value];
 const without = (set: SetValue, other: SetValue): SetValue =>
   new SetValue(set.items.filter((item) => other.find(item) < 0));
 
-/** One common element stays, because an empty sequence would be taken for an empty bag. */
+/**
+ * Trims the common prefix and suffix. One element always stays, because an empty sequence would be
+ * mistaken for an empty bag.
+ */
 function trimmed(before: readonly Value[], after: readonly Value[]): Pair {
   const most = Math.min(before.length, after.length) - 1;
   let [start, end] = [0, 0];
@@ -26,8 +29,9 @@ function trimmed(before: readonly Value[], after: readonly Value[]): Pair {
 }
 
 /**
- * Drops what two values have in common, so that finding a step's messages formats only its change.
- * The results differ by the same messages as the operands. Records stay whole, as they may be messages.
+ * Drops the parts that two values have in common, so that only the change is formatted when a
+ * step's messages are extracted. The results differ by the same messages as the operands. Records
+ * stay whole, because they may be messages.
  */
 function changedParts(before: Value, after: Value): Pair {
   if (before instanceof SetValue && after instanceof SetValue)
@@ -154,7 +158,10 @@ export class Presenter {
     return { ...shown, changed: changed.map((i) => this.variables[i]!) };
   }
 
-  /** Undefined if the code agrees with the model on every variable that it has. */
+  /**
+   * Returns the differences between the code's state and the model's, or undefined if they agree on
+   * every variable that the code has.
+   */
   apart(code: StateText, model: State): ShownStep['apart'] {
     const { variables } = this;
     const columns = Int32Array.from(variables.keys()).filter(
@@ -193,7 +200,7 @@ export class Presenter {
       this.#processes.size === 0
         ? guessed
         : plain.args.find(({ value }) => this.#processes.has(value))?.value;
-    // A step that chooses a message reads it, unless it chose what to send.
+    // A message that a step chooses counts as received, unless the step sends it.
     const read = [...plain.args, ...this.named(step.picked)]
       .map(({ value }) => value)
       .filter((text) => isMessage(reader.value(text)) && !shown.sent?.includes(text));
@@ -207,7 +214,10 @@ export class Presenter {
     };
   }
 
-  /** Where receivers pick from a set, a message that leaves it unpicked is merely discarded. */
+  /**
+   * Whether the message is in a set from which receivers pick. If it leaves that set without being
+   * picked, it was dropped, not received.
+   */
   #needsPick(from: State | undefined, message: string): boolean {
     return this.pickedFrom.some((name) => {
       const set = from?.[this.variables.indexOf(name)];

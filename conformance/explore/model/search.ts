@@ -1,4 +1,5 @@
-// A breadth-first search that works in short slices. It reports `exhausted` only if it skipped nothing.
+// A breadth-first search that runs in short time slices. It reports `exhausted` only if it skipped
+// no state.
 
 import { LimitReached, EvaluationError } from '../../engine/refused.ts';
 import { StateTable } from '../../engine/stateTable.ts';
@@ -17,13 +18,13 @@ export interface SearchEnd {
 }
 
 export interface SearchOptions {
-  /** Undefined: from the initial states. */
+  /** If undefined, the search starts from the initial states. */
   readonly start: State | undefined;
-  /** The state before `start`. Undefined if that is a first state. */
+  /** The state before `start`, or undefined if `start` is a first state. */
   readonly before: State | undefined;
   /** Whether the cfg's properties apply to the step into `start`. */
   readonly checksEntry: boolean;
-  /** Undefined: a violation, a deadlock or an evaluation error. */
+  /** If undefined, the search looks for a violation, a deadlock or an evaluation error. */
   readonly goal: Expression | undefined;
   readonly statesMax: number;
 }
@@ -52,7 +53,7 @@ export class Search {
     return this.#table.size;
   }
 
-  /** Returns undefined if it must be called again. */
+  /** Runs one time slice. Returns undefined if the search is not finished. */
   resume(): SearchEnd | undefined {
     const until = performance.now() + sliceMs;
     try {
@@ -117,7 +118,7 @@ export class Search {
     }
   }
 
-  /** As in TLC, a state beyond a constraint is checked but not expanded. */
+  /** As in TLC, a state that violates a constraint is checked but not expanded. */
   #visit(from: State | undefined, state: State): string | undefined {
     const { constraints, actionConstraints } = this.model.data;
     const bound =

@@ -1,5 +1,6 @@
-// A key has three hashes: of the action's name, of its arguments and choices, and of the result.
-// The first two still find a step after an edit of the spec has changed the states.
+// Step keys. A key consists of three hashes: of the action's name, of its arguments and choices,
+// and of the result. The first two still find a step after an edit of the spec has changed the
+// states.
 
 import { hashText, mix } from '../../engine/value/hash.ts';
 import { elements } from '../../engine/value/sets.ts';
@@ -9,7 +10,9 @@ import type { State, Model, Step, NamedValue } from './model.ts';
 
 const digests = new WeakMap<Composite, number>();
 
-/** A second hash: among a million successors, the engine's 32 bits collide. */
+/**
+ * A second, independent hash, because the engine's 32-bit hash collides among a million successors.
+ */
 function digest(value: Value): number {
   if (typeof value === 'number') return value;
   if (typeof value === 'boolean') return mix(1, Number(value));
@@ -47,11 +50,14 @@ export function resultHash({ action = '', args, state }: Step): string {
 export const keyOf = (step: Step): StepKey =>
   actionHash(step.action) + choiceHash(step) + resultHash(step);
 
-/** For a step that the spec does not produce. */
+/** The key of a step that the spec does not produce. */
 export const foreignKeyOf = (step: Step): StepKey => `_${resultHash(step)}`;
 export const isForeignKey = (key: StepKey): boolean => key.startsWith('_');
 
-/** The step with this key, or else the only one with the same action, arguments and choices. */
+/**
+ * Returns the step with this key, or else the only step with the same action, arguments and
+ * choices.
+ */
 export function findStep(model: Model, from: State | undefined, key: StepKey): Step | undefined {
   const [, action, choice, result] = /^(\w{2})(\w{4})(\w{10})$/.exec(key) ?? [];
   if (action === undefined) return undefined;

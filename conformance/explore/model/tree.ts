@@ -11,7 +11,7 @@ export const treeKey = (step: MatchedStep): StepKey =>
   step.isForeign ? foreignKeyOf(step) : keyOf(step);
 
 export class TreeNode implements PathNode {
-  /** From the imported path that this node is part of. */
+  /** The label and the problem come from the imported path that this node is part of. */
   label: string | undefined;
   givenProblem: string | undefined;
   readonly key: StepKey;

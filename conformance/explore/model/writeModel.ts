@@ -90,7 +90,10 @@ class TrailWriter implements Instrumentation {
     eachAmong(c, binders, scope, { narrowed: (_, items) => c.choices(items), write });
   }
 
-  /** Reports that a conjunct is reached, and returns the statement that reports its success. */
+  /**
+   * Writes the report that a conjunct is reached, and returns the statement that reports its
+   * success.
+   */
   #attempt(c: Compiler, span: Span): string {
     const number = this.conjuncts.push(plainSpan(span)) - 1;
     c.code.add(`listener.reach(${number});`);
@@ -112,10 +115,10 @@ export interface NamedDisjunct {
 }
 
 export interface ModelParts {
-  /** Undefined if Next cannot be taken apart: it is then one action. */
+  /** Undefined if Next cannot be split into disjuncts, in which case it is one action. */
   readonly disjuncts: readonly NamedDisjunct[] | undefined;
   readonly assumed: readonly Definition[];
-  /** Those that the engine cannot compile are left out. */
+  /** The definitions to offer as expressions. Those that the engine cannot compile are left out. */
   readonly definitions: readonly Definition[];
 }
 
@@ -139,7 +142,7 @@ class UnitWriter {
     this.writer.c.choices = (items) => `host.ascending(${items})`;
   }
 
-  /** State formulas read the second state of a step. */
+  /** Compiles a formula. A state formula reads the second state of a step. */
   formula(name: string, term: Term, isAction: boolean): Entry {
     const { c } = this.writer;
     const scope = { ...outermost, isNext: !isAction };
@@ -182,7 +185,8 @@ function behaviourOf({ reader, writer }: UnitWriter, cfg: Cfg): Behaviour {
     return readBehaviour(reader, rest, writer.c.declared, true);
   } catch (error) {
     if (!(error instanceof UnsupportedError)) throw error;
-    // This reading does not look for safety inside temporal properties, and accepts more specs.
+    // Without a host, the reader does not look for safety inside temporal properties, and accepts
+    // more specs.
     return readBehaviour(reader, rest, writer.c.declared);
   }
 }
@@ -216,7 +220,7 @@ function writeDisjuncts(
   };
 }
 
-/** Throws `UnsupportedError` for what the engine does not support. */
+/** Throws `UnsupportedError` for a construct that the engine does not support. */
 export function writeModel(syntax: SpecSyntax, cfg: Cfg, parts: ModelParts): Source<ModelData> {
   const unit = new UnitWriter(syntax, cfg);
   const expressions: ExpressionEntry[] = [];

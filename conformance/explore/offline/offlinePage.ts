@@ -1,4 +1,4 @@
-// One HTML file that explores a model without a server.
+// Builds a single HTML file that explores a model without a server.
 
 import { createRequire, isBuiltin } from 'node:module';
 import { dirname, join, relative } from 'node:path';
@@ -94,7 +94,10 @@ const entryText = (binding: string): string => `
   const driverFor = (...given) => new PureDriver(...given);
   export const start = (signature) => new CodeRunner(binding, signature, { driverFor });`;
 
-/** What the pure driver imports from Node. The explorer neither shows choices nor expands nodes. */
+/**
+ * Stubs for the pure driver's imports from Node. The explorer neither shows choices nor expands
+ * graph nodes, so it does not need them.
+ */
 const nodeText = `
   export const inspect = String;
   export function serialize() { throw new Error('serialize needs Node'); }`;
@@ -159,6 +162,7 @@ export async function bundleBinding(binding: string): Promise<string> {
       throw unusable(stripVTControlCharacters(messageOf(error)), error);
     });
   if (nodeImports.size > 0) throw unusable([...nodeImports].sort().slice(0, 5).join('; '));
-  // Inside a function, so that the page can report an error that a module throws as it loads.
+  // The bundle runs inside a function, so that the page can report an error that a module throws as
+  // it loads.
   return `globalThis.bisimCode = (signature) => {\n${output[0].code}\nreturn bundle.start(signature);\n};`;
 }

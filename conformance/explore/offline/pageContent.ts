@@ -2,7 +2,10 @@ import type { CodeSide, ModelSignature } from '../model/codeSide.ts';
 import type { Compiled, Factory, ModelData, UnitData } from '../model/model.ts';
 import type { ExplorerOptions } from '../model/explorer.ts';
 
-/** Embedded as JSON. All text of the spec is here, and none is in a script. */
+/**
+ * The data that an offline page embeds as JSON. All text of the spec is here, and none is in a
+ * script.
+ */
 export interface OfflineData extends Pick<
   ExplorerOptions,
   'title' | 'sources' | 'watches' | 'scenarios'
@@ -16,7 +19,7 @@ export interface OfflineData extends Pick<
 
 /** Set by the page's earlier scripts. */
 export interface OfflineGlobals {
-  /** The model's, followed by those of `expressions`. */
+  /** The model's factory, followed by those of `expressions`. */
   readonly bisimFactories: readonly [Factory, ...Factory[]];
   readonly bisimCode: (signature: ModelSignature) => CodeSide;
 }

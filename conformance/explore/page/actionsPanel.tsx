@@ -1,4 +1,7 @@
-/** The steps that can be taken from the current state, and why the others cannot. */
+/**
+ * The panel that lists the steps that can be taken from the current state, and why the other
+ * actions are disabled.
+ */
 import type { VNode } from 'preact';
 import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import { argumentText } from '../../report/trace/traceList.tsx';
@@ -101,7 +104,7 @@ function EnabledAction({ navigation, snapshot, onInspect, action }: ActionProps)
   );
 }
 
-/** Most steps leave most guards as they were. */
+/** Memoized, because most steps leave most guards unchanged. */
 function DisabledAction(props: ActionProps): VNode {
   return useMemo(
     () => falseGuardList(props),

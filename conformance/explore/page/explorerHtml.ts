@@ -4,7 +4,10 @@ import { browserScript } from '../../viewer/browserScript.ts';
 import { pageShell, type PageParts } from '../../viewer/pageShell.tsx';
 import { lineHeight } from './sourcePanel.tsx';
 
-/** The layout has three columns that fill the window, or fewer that scroll. */
+/**
+ * The explorer's HTML and styles. The layout has three columns that fill the window, or fewer that
+ * scroll.
+ */
 const frame = `
 body{font-size:13px;line-height:1.45}
 h1,h2,h3,p,pre,ul,dl,dd{margin:0}

@@ -1,6 +1,7 @@
 /**
- * Where the user is: the branches, the current step and what the model says about it. Operations run
- * one at a time, and each publishes a whole snapshot, so the page never mixes two states or revisions.
+ * The page's navigation state: the branches, the current step and the model's view of it.
+ * Operations run one at a time, and each publishes a whole snapshot, so the page never mixes two
+ * states or revisions.
  */
 import {
   messageOf,
@@ -69,7 +70,7 @@ export class Navigation {
   private readonly onChange: (state: NavigationState) => void;
   private state: NavigationState = {};
   private queue = Promise.resolve();
-  /** The step that queued moves lead to, so that a held key skips the states between. */
+  /** The step that queued moves lead to, so that holding a key skips the intermediate states. */
   private target: number | undefined;
 
   constructor(api: ExplorerApi, onChange: (state: NavigationState) => void) {
@@ -133,7 +134,7 @@ export class Navigation {
     });
   };
 
-  /** Ignored if the user has left `from` meanwhile, as after a double click. */
+  /** Takes a step. Ignored if the user has left `from` meanwhile, as after a double click. */
   take(from: NodeId, key: StepKey): void {
     this.withSnapshot(async (snapshot) => {
       if (snapshot.node === from) await this.takeStep(snapshot, key);
@@ -192,7 +193,7 @@ export class Navigation {
     this.withSnapshot(async (snapshot) => {
       const { branch, current } = snapshot;
       const overview = await this.api.overview({});
-      // Switching back unasked would make two tabs take the model from each other for ever.
+      // Switching back automatically would make two tabs take the model from each other for ever.
       if (overview.scenario !== snapshot.overview.scenario)
         throw new Error(
           'Another tab opened a different scenario. Reload this page to continue here.',
@@ -248,7 +249,10 @@ export class Navigation {
     await this.extend(snapshot, path, view);
   }
 
-  /** Continues after the current step: along a known branch, at this one's end, or on a new one. */
+  /**
+   * Adds a path after the current step: along an existing branch, at the end of this one, or as a
+   * new one.
+   */
   private async extend(position: Position, path: Path, view?: NodeView): Promise<void> {
     const { overview, branches, branch: old } = position;
     const kept = position.current + 1;
@@ -292,7 +296,7 @@ export class Navigation {
     const current = Math.min(position.current, branch.steps.length - 1);
     const node = branch.steps[current]?.node ?? root;
     const parent = branch.steps[current - 1]?.node;
-    // The parent comes first: running code only moves forwards.
+    // The parent is requested first, because running code only moves forwards.
     const previous = parent === undefined ? undefined : await this.view(parent, overview);
     const view = knownView ?? (await this.view(node, overview));
     const pages = view.actions
@@ -340,9 +344,13 @@ export class Navigation {
   }
 }
 
-/** A path by its step keys, which outlive node ids, and its form in the URL's fragment. */
+/**
+ * A path identified by its step keys, which outlive node ids. It is stored in the URL's fragment.
+ */
 interface Route {
-  /** Where the path begins. A scenario may hold steps that the spec cannot take. */
+  /**
+   * The scenario in which the path begins. A scenario may contain steps that the spec cannot take.
+   */
   readonly scenario?: number | undefined;
   /** How many of the scenario's steps come before `keys`. All, if undefined. */
   readonly from?: number | undefined;

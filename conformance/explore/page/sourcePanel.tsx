@@ -1,4 +1,7 @@
-/** The spec's text, at the selected action or invariant, with its false guards marked. */
+/**
+ * The panel that shows the spec's source at the selected action or invariant, with its false guards
+ * marked.
+ */
 import type { ComponentChildren, VNode } from 'preact';
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { Span } from '../../spec/syntax.ts';
@@ -91,7 +94,10 @@ interface BlockProps extends Pick<Highlight, 'definition' | 'marks'> {
   readonly tone: Highlight['tone'];
 }
 
-/** Some lines, which are rendered again only if their marks change, and laid out only when in view. */
+/**
+ * A block of lines, which is rendered again only if its marks change, and laid out only when in
+ * view.
+ */
 function Block({ lines, from, definition, marks, tone }: BlockProps): VNode {
   const line = (tokens: readonly Token[], offset: number): VNode => {
     const number = from + offset + 1;

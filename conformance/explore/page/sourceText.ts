@@ -1,4 +1,4 @@
-/** A module's text as lines of highlighted tokens. */
+/** Splits a module's text into lines of tokens for syntax highlighting. */
 import type { Span } from '../../spec/syntax.ts';
 
 export interface Token {

@@ -1,4 +1,7 @@
-/** The current state of model and code, and the invariants in it. */
+/**
+ * The panels that show the current state of the model and the code, and the invariants in that
+ * state.
+ */
 import type { VNode } from 'preact';
 import { StepDetail } from '../../report/trace/stepDetail.tsx';
 import { noFilter, VariableFilter } from '../../report/trace/variableFilter.tsx';

@@ -1,4 +1,4 @@
-/** The current branch, with a column for each watched expression. */
+/** The panel that shows the current branch, with a column for each watched expression. */
 import type { VNode } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import type { RowRange } from '../../report/trace/diagram.tsx';
@@ -14,7 +14,7 @@ import { Panel } from './panel.tsx';
 
 type Lookup = (expression: string, step: number) => Evaluation | undefined;
 
-/** Evaluates expressions in the visible and current steps, once for each. */
+/** Evaluates the expressions in the visible steps and the current step, and caches the results. */
 function useEvaluations(
   { navigation, snapshot }: PanelProps,
   expressions: readonly string[],
