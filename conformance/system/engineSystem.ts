@@ -1,5 +1,5 @@
 // A spec as a transition system, evaluated by the engine. Actions are compiled on demand, because a
-// growing log may name another one at any time. The caller sets the limits of time and memory.
+// growing log may name a new action at any time. The caller sets the time and memory limits.
 
 import type { Action, ArgumentFilter } from '../engine/actionSteps.ts';
 import { anyValue, exactly, ifEvaluable, isSame, valueIfAny } from '../engine/filters.ts';
@@ -32,13 +32,13 @@ import {
   type TransitionSystem,
 } from './transitionSystem.ts';
 
-/** How a system takes Next apart. */
+/** Defines how a system splits Next into actions. */
 export interface ActionTable {
   /** Undefined if Next has no such action. */
   resolve(call: Call): Action | undefined;
   /** The actions that `transitions` reports. */
   listed(): readonly Action[];
-  /** The actions that will be called, as far as is known. They are compiled together. */
+  /** The actions that are known in advance to be called. They are compiled together. */
   readonly expected: Iterable<Action>;
 }
 
@@ -72,11 +72,14 @@ export function recordableTable(
   };
 }
 
-/** Per action, in `transitions`. */
+/** The maximum number of steps that `transitions` reports per action. */
 const transitionsMax = 10_000;
 const stepFound = new Error('a step was found');
 
-/** Calls `found` for each step from `now`, whose state is then in `program.next`. */
+/**
+ * Calls `found` for each step from the state `now`. During the call, `program.next` holds the next
+ * state.
+ */
 export type Search = (program: Program, now: State, found: () => void) => void;
 
 const indexesOf = (actions: readonly Action[]): ReadonlyMap<Action, number> =>
@@ -84,9 +87,12 @@ const indexesOf = (actions: readonly Action[]): ReadonlyMap<Action, number> =>
 
 export class EngineSystem implements TransitionSystem {
   readonly variables: readonly string[];
-  /** Has Next, the assumptions, the source's `requirements` and, after `load`, the expected actions. */
+  /**
+   * Contains Next, the assumptions, the source's `requirements` and, after `load`, the expected
+   * actions.
+   */
   readonly program: Program;
-  /** `LimitReached` is thrown if one call has more results. */
+  /** `LimitReached` is thrown if one call yields more states than this. */
   statesMax = Infinity;
   #compiled: { readonly program: Program; readonly indexes: ReadonlyMap<Action, number> };
   readonly #probes = new Map<Action, ActionProbe>();
@@ -103,8 +109,8 @@ export class EngineSystem implements TransitionSystem {
   }
 
   /**
-   * Throws `UnsupportedError` for what the engine does not support. With `withChecks`, `program` also
-   * has the cfg's properties and constraints, which the system itself never applies.
+   * Throws `UnsupportedError` if the engine does not support the spec. With `withChecks`, `program`
+   * also contains the cfg's properties and constraints, which the system itself never applies.
    */
   static async load(
     source: ModelSource,
@@ -135,7 +141,7 @@ export class EngineSystem implements TransitionSystem {
     return search ? this.#collect(this.#compiled.program, call.action, state, search) : [];
   }
 
-  /** Stops at the first step, so an open argument may range over a large set. */
+  /** Stops at the first step, so an unspecified argument may range over a large set. */
   isEnabled(state: State, call: Call): boolean {
     const search = this.search(call);
     try {
@@ -156,8 +162,9 @@ export class EngineSystem implements TransitionSystem {
   }
 
   /**
-   * For display: an action is cut short at an evaluation error or after `transitionsMax` steps.
-   * The action of `like` is reported with the parameters that this call uses.
+   * Lists steps for display. The steps of an action are truncated at an evaluation error or after
+   * `transitionsMax` steps. The action of `like` is reported with the parameters that this call
+   * uses.
    */
   transitions(state: State, like?: Call): readonly Transition[] {
     const own = like && this.table.resolve(like);
@@ -191,13 +198,16 @@ export class EngineSystem implements TransitionSystem {
     return this.#probe(call)?.explain(states, call, next);
   }
 
-  /** By variable: the conjunct that assigns it in a step of the call. */
+  /** For each variable, the conjunct that assigns it in a step of the call. */
   assignments(now: State, call: Call, next: State): readonly (Conjunct | undefined)[] {
     const isNext = (found: State): boolean => found.every((value, i) => isSame(value, next[i]!));
     return this.#probe(call)?.assignments(now, call, isNext) ?? [];
   }
 
-  /** Resolves a call once, for use in many states. Errors are located only within `evaluate`. */
+  /**
+   * Resolves a call once, for use in many states. Errors get a source location only within
+   * `evaluate`.
+   */
   search(call: Call): Search | undefined {
     const action = this.table.resolve(call);
     if (action === undefined) return undefined;
@@ -206,7 +216,10 @@ export class EngineSystem implements TransitionSystem {
     return (program, now, found) => program.act(index, now, filters, found);
   }
 
-  /** Evaluates with `program`, and adds a position to an evaluation error or an exceeded limit. */
+  /**
+   * Evaluates with `program`, and adds a source location to an evaluation error or an exceeded
+   * limit.
+   */
   evaluate<T>(work: Evaluation<T>): T {
     try {
       return work(this.program);

@@ -1,5 +1,5 @@
-// Explains a step that the spec does not allow. The action runs under probes, and the conjunct at
-// which its search fails after getting furthest is the reason.
+// Explains why the spec does not allow a step. The action runs with a probe on each conjunct, and
+// the reason is the conjunct that fails after the evaluation has got furthest.
 
 import type { Action, ArgumentFilter } from '../engine/actionSteps.ts';
 import { Probes, type Probe, type ProbeListener } from '../engine/compile/probes.ts';
@@ -19,12 +19,15 @@ import type {
   State,
 } from './transitionSystem.ts';
 
-/** A failure after the arguments matched says more than any failure before. */
+/** A failure after the arguments have matched is more informative than any earlier failure. */
 const argumentWeight = 1000;
 const valueCharsMax = 2000;
 const textCharsMax = 200;
 
-/** A piece of a spec for a report: without line comments, on one line, and of limited length. */
+/**
+ * Formats an excerpt of a spec for a report: without line comments, on one line, and of limited
+ * length.
+ */
 export function oneLine(source: string): string {
   const text = source
     .replace(/("(?:[^"\\]|\\.)*")|\\\*.*/g, '$1')
@@ -38,7 +41,10 @@ export const conjunctAt = (text: TextAt, span: Span): Conjunct => ({
   ...placeOf(span),
 });
 
-/** Sets like `SUBSET Nodes` are not enumerated. */
+/**
+ * Formats a value for a report. Undefined for sets such as `SUBSET Nodes`, which are not
+ * enumerated.
+ */
 const shownText = (value: Value): string | undefined =>
   value instanceof SetLike && !(value instanceof SetValue)
     ? undefined
@@ -59,7 +65,7 @@ interface Failure extends Omit<Explanation, 'state'> {
 export class ActionProbe implements ProbeListener {
   readonly #probes = new Probes();
   readonly #program: Program;
-  /** By parameter: the last set from which it was picked. */
+  /** For each parameter, the last set from which it was picked. */
   readonly #domains = new Map<string, Value>();
   #path: Passed[] = [];
   #furthest: Failure | undefined;

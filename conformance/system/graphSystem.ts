@@ -50,7 +50,7 @@ export class GraphSystem implements TransitionSystem {
     }));
   }
 
-  /** Throws `ValueError` for what is not a TLA+ value. */
+  /** Converts a value for the engine. Throws `ValueError` if it is not a TLA+ value. */
   valueOf(value: TlaValue): Value {
     return this.#ids.value(this.graph.values.intern(value));
   }
@@ -65,7 +65,7 @@ export class GraphSystem implements TransitionSystem {
     return state;
   }
 
-  /** Undefined if the graph does not have the state. */
+  /** Undefined if the state is not in the graph. */
   nodeOf(state: State): number | undefined {
     const number = this.#table.numberOf(state);
     const { nodeCount } = this.graph;
@@ -97,7 +97,10 @@ export class GraphSystem implements TransitionSystem {
     return found;
   }
 
-  /** A graph has no guards, but it shows if the action is enabled for other values of one argument. */
+  /**
+   * A graph has no guards to report, but it shows whether the action is enabled for other values of
+   * one argument.
+   */
   explain(states: readonly State[], call: Call): Explanation | undefined {
     for (const state of states) {
       const near = this.transitions(state, { ...call, args: new Map() }).filter(

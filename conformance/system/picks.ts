@@ -20,11 +20,11 @@ type Bound = ReadonlyMap<string, Parameter>;
 type Quantifier = Extract<Term, { kind: 'binding' }>;
 type Call = Extract<Term, { kind: 'call' }>;
 
-/** What the candidates of one action are enumerated with. */
+/** Options for enumerating the candidates of one action. */
 interface Enumeration {
-  /** Whether to evaluate guards, without which a set may be undefined: `Head(queue)`. */
+  /** Whether to evaluate guards. Without them, a set that uses `Head(queue)` may be undefined. */
   readonly isGuarded: boolean;
-  /** The term that reports one combination of the picked values. */
+  /** Builds the term that reports one combination of the picked values. */
   readonly report: (bound: Bound) => Term;
 }
 
@@ -37,8 +37,8 @@ const paramsOf = ({ binders }: Quantifier): Parameter[] => binders.flatMap(({ pa
 const primingNames = ["'", 'UNCHANGED', '$SquareAct', '$AngleAct'] as const;
 
 /**
- * Rewrites an action to enumerate its picks or to take them as given. A quantifier counts only if its
- * body changes the state: one inside a guard picks nothing.
+ * Rewrites an action either to enumerate its picks or to take them as arguments. A quantifier is a
+ * pick only if its body changes the state, so a quantifier inside a guard is not one.
  */
 class PickTerms {
   readonly #priming = new Map<string, boolean>();
@@ -76,7 +76,7 @@ class PickTerms {
     return names;
   }
 
-  /** The term's steps in which each wanted name passes its filter in `given`. */
+  /** Restricts the term to the steps in which each wanted name passes its filter. */
   given(term: Term, wanted: readonly string[], given: Bound): Term {
     if (wanted.length === 0) return term;
     const { span } = term;
@@ -129,7 +129,7 @@ class PickTerms {
 
   #operatorPrimes(operator: Operator): boolean {
     if (!this.#priming.has(operator.id)) {
-      // A recursive call sees this value.
+      // A recursive call sees this provisional value.
       this.#priming.set(operator.id, false);
       this.#priming.set(operator.id, this.primes(operator.body));
     }
@@ -171,18 +171,18 @@ interface PickingLeaf {
   readonly leaf: Leaf;
   /** The names of its constant operands. */
   readonly params: readonly string[];
-  /** Its expression, in which the other operands are bound by `\E` too. */
+  /** Its expression, in which the other operands are also bound by `\E`. */
   readonly term: Term;
 }
 
-/** What a picking action compiles to. */
+/** The searches to which an action with picks is compiled. */
 type Searches<T> = Readonly<Record<'candidates' | 'guardedCandidates' | 'steps', T>>;
 
 export class Picks {
   readonly variables: readonly string[];
 
   constructor(
-    /** By action, for those that pick anything. */
+    /** The picked names of each action that has any. */
     readonly names: ParameterNames,
     private readonly searches: ReadonlyMap<string, Searches<Action>>,
     private readonly system: EngineSystem,
@@ -259,7 +259,7 @@ export async function loadPicks(
 
 /**
  * Turns `Receive(Head(queue))` into `\E m \in {Head(queue)} : Receive(Head(queue))`, where `m` is
- * the operator's own name for it. An unnamed disjunct picks what Next binds around it.
+ * the operator's parameter name. An unnamed disjunct picks the names that Next binds around it.
  */
 function boundOperands(
   reader: TermReader,
@@ -307,7 +307,7 @@ function routesOf(
     });
     return builtin('$ConjList', assignments, span);
   };
-  // Conditions that Next puts beside the action, such as `bag[m] > 0`, limit the candidates.
+  // Conditions that Next conjoins with the action, such as `bag[m] > 0`, limit the candidates.
   const isCondition = (each: Leaf['expression']): boolean => levelOf(each) < 2;
   const path = leaf.path.map((each) =>
     each.kind === 'beside'

@@ -1,6 +1,6 @@
-// What every check needs from a model: its initial states, the successors of a state, and the reason
-// why a step is not allowed. `GraphSystem` answers from a stored state graph and needs no Java.
-// `EngineSystem` evaluates the spec, and is not limited by the bounds of a model.
+// The interface that every check needs from a model: its initial states, the successors of a state,
+// and the reason why a step is not allowed. `GraphSystem` answers from a stored state graph and
+// needs no Java. `EngineSystem` evaluates the spec, and is not limited by the bounds of a model.
 
 import type { ArgumentFilter } from '../engine/actionSteps.ts';
 import type { PartialState, State } from '../engine/program.ts';
@@ -9,10 +9,10 @@ import type { Value } from '../engine/value/value.ts';
 
 export type { PartialState, State };
 
-/** An action, with what is known about its arguments. */
+/** An action, with filters for the arguments that are known. */
 export interface Call {
   readonly action: string;
-  /** By parameter. An omitted parameter takes any value, and an unknown name is ignored. */
+  /** Keyed by parameter. An omitted parameter takes any value, and an unknown name is ignored. */
   readonly args: ReadonlyMap<string, ArgumentFilter>;
 }
 
@@ -24,12 +24,12 @@ export interface Transition {
 }
 
 export interface Conjunct {
-  /** The conjunct, as the spec writes it. */
+  /** The conjunct's source text. */
   readonly text: string;
   readonly file: string;
   readonly line: number;
   readonly column: number;
-  /** The values of its subexpressions, by their text. */
+  /** The values of its subexpressions, keyed by their text. */
   readonly values?: Readonly<Record<string, string>>;
 }
 
@@ -38,11 +38,14 @@ export interface FalseConjunct extends Conjunct {
   readonly cause?: Conjunct;
 }
 
-/** Why a call has no step. */
+/** The reason why a call has no step. */
 export interface Explanation {
   /** The state in which the action comes closest to being enabled. */
   readonly state: State;
-  /** Where its evaluation fails after getting furthest: several if they tie, none in a graph. */
+  /**
+   * The conjuncts that fail after the evaluation has got furthest. There are several if they tie,
+   * and none for a state graph.
+   */
   readonly conjuncts: readonly FalseConjunct[];
   /** Set if an argument is at fault. `domain` is the set from which the action picks it, if any. */
   readonly argument?: { readonly param: string; readonly domain: Value | undefined };
@@ -52,11 +55,11 @@ export interface TransitionSystem {
   readonly variables: readonly string[];
   /** The initial states that have the `known` values. */
   initial(known?: PartialState): readonly State[];
-  /** The states to which a call leads, or any step of Next. A state may repeat. */
+  /** The successors under a call or, without one, under all of Next. A state may repeat. */
   successors(state: State, call?: Call): readonly State[];
   /** The steps of a state, with their actions and arguments. */
   transitions(state: State): readonly Transition[];
-  /** Why a call has no step from any of these states. Undefined if no reason is found. */
+  /** Explains why a call has no step from any of these states. Undefined if no reason is found. */
   explain(states: readonly State[], call: Call): Explanation | undefined;
 }
 

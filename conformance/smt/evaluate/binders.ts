@@ -1,4 +1,4 @@
-// Quantifiers, CHOOSE, and set and function constructors.
+// Symbolic evaluation of quantifiers, CHOOSE, and set and function constructors.
 
 import type { Parameter } from '../../engine/term.ts';
 import { and } from '../logic/operators.ts';
@@ -54,7 +54,7 @@ function tupleBound(e: Evaluator, params: readonly Parameter[], domain: Closure)
 export function boundsOf(e: Evaluator, { term, scope }: Closure): readonly Bound[] {
   const binders = term.kind === 'binding' ? term.binders : [];
   return binders.flatMap(({ params, isTuple, domain }): readonly Bound[] => {
-    // The name of a recursive function.
+    // A binder without a domain is the name of a recursive function.
     if (domain === undefined) return [];
     if (isTuple) return [tupleBound(e, params, { term: domain, scope })];
     const set = e.set({ term: domain, scope });
@@ -66,7 +66,7 @@ export function boundsOf(e: Evaluator, { term, scope }: Closure): readonly Bound
   });
 }
 
-/** Several bounds as one over their product. */
+/** Combines several bounds into one bound over their Cartesian product. */
 function jointBound(e: Evaluator, whole: Closure): Bound {
   const bounds = boundsOf(e, whole);
   if (bounds.length === 1) return bounds[0]!;

@@ -65,10 +65,12 @@ const unchangedOf = ({ term, scope }: Closure): Closure => ({
   scope,
 });
 
-/** Covers all elements of a set. */
+/** Returns symbolic witnesses that together cover all elements of a set. */
 type Witnesses = (set: SetValue, name: string) => readonly Part[];
 
-/** An existential quantifier in a hypothesis needs only new constants. */
+/**
+ * An existential quantifier in a hypothesis is skolemized: its variables become fresh constants.
+ */
 export const skolemWitnesses =
   (maxSize: number | undefined): Witnesses =>
   (set, name) => {
@@ -153,7 +155,7 @@ export class Brancher {
     );
   }
 
-  /** Undefined if the formula cannot assign variables. */
+  /** Splits a formula that assigns variables. Undefined if the formula cannot assign any. */
   #assigning(formula: Closure, from: Branch): readonly Branch[] | undefined {
     const { term } = formula;
     const definition = this.environment.names.unfold(formula);
@@ -275,7 +277,8 @@ function renamesOnly({ names }: Environment, { scope }: Closure): boolean {
 export const enabled: Rule = ({ environment, state }, [action], whole) => {
   if (!renamesOnly(environment, whole))
     throw new Untranslatable('ENABLED within a refinement mapping is unsupported');
-  // Otherwise an unassigned variable of the enclosing action would look like one of this action.
+  // Without this conversion, an unassigned variable of the enclosing action would be mistaken for
+  // an unassigned variable of this action.
   const current: StateReader = (name) => {
     try {
       return state(name);

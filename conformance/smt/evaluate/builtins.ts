@@ -203,7 +203,7 @@ function requireFunction(e: Evaluator, at: Closure, value: Value): Value {
   return value;
 }
 
-/** Evaluates from left to right, for as long as `continues` holds of each operand. */
+/** Evaluates the operands from left to right, for as long as `continues` is true of each. */
 function shortCircuit(
   e: Evaluator,
   operands: readonly Closure[],

@@ -8,7 +8,7 @@ import { assuming, forall } from '../logic/rewrite.ts';
 
 export interface Condition {
   readonly formula: Expr;
-  /** What is wrong if the formula is false. */
+  /** The error to report if the formula is false. */
   readonly reason: string;
   readonly span: Span;
 }
@@ -23,7 +23,7 @@ export interface Context {
   readonly variables?: readonly Expr[];
 }
 
-/** One condition for each place and reason. */
+/** Merges the conditions that have the same source location and reason. */
 function combine(conditions: readonly Condition[]): readonly Condition[] {
   if (conditions.length < 2) return conditions;
   const groups = new Map<string, Condition[]>();

@@ -24,11 +24,11 @@ import { Untranslatable } from '../translation.ts';
 import type { Condition, Definedness } from './definedness.ts';
 import { builtinOf, operandsOf, type Closure, type Names } from './scope.ts';
 
-// Folds over a fixed set are written `LET x == CHOOSE x \in S : TRUE IN ... F(S \ {x})`. With an unknown `x` the
-// solver has to try every order in every query. Trying them here is much cheaper, and for a sum they all give the
-// same expression.
+// Folds over a fixed set are written `LET x == CHOOSE x \in S : TRUE IN ... F(S \ {x})`. With an
+// unknown `x` the solver has to try every order in every query. Trying the orders during
+// translation is much cheaper, and for a sum they all give the same expression.
 
-/** The work grows with the factorial of this number. */
+/** The largest set for which every order of a fold is tried. The work grows with its factorial. */
 const maxFoldSize = 5;
 
 /** Finds a definition `x == CHOOSE x \in S : TRUE` in a LET. */
@@ -60,13 +60,13 @@ export type StateReader = (name: string) => Value;
 
 export type Rule = (e: Evaluator, operands: readonly Closure[], whole: Closure) => Value;
 
-/** What all evaluators of one translation share. */
+/** The context that all evaluators of one translation share. */
 export interface Environment {
   readonly names: Names;
   readonly atoms: Atoms;
   readonly choices: Choices;
   readonly definedness: Definedness;
-  /** By the name of a built-in operator, or by `Module!Operator`. */
+  /** Keyed by the name of a built-in operator, or by `Module!Operator`. */
   readonly rules: ReadonlyMap<string, Rule>;
   readonly openConstant: (name: string) => Value;
 }
@@ -74,7 +74,7 @@ export interface Environment {
 const maxRecursionDepth = 64;
 const depths = new Map<string, number>();
 
-/** Recursion is unrolled, so it must end for reasons that are known without the solver. */
+/** Recursion is unrolled, so its termination must be evident without the solver. */
 export function limitRecursion<T>(name: string, evaluate: () => T): T {
   const depth = depths.get(name) ?? 0;
   if (depth === maxRecursionDepth)
@@ -90,7 +90,9 @@ export function limitRecursion<T>(name: string, evaluate: () => T): T {
   }
 }
 
-/** Gives a refusal the place of the innermost expression. */
+/**
+ * Runs `evaluate`, and attaches the innermost expression's location to an `Untranslatable` error.
+ */
 export function located<T>(span: Span, evaluate: () => T): T {
   try {
     return evaluate();
@@ -185,7 +187,9 @@ export class Evaluator {
     return entry.result;
   }
 
-  /** Evaluates a LET once for each element that it may choose from a fixed set: see folds.ts. */
+  /**
+   * Evaluates a LET once for each element that it may choose from a fixed set (see `maxFoldSize`).
+   */
   #fold(whole: Closure, { scope }: Closure): Value | undefined {
     const choice = freeChoiceIn(whole.term);
     if (choice === undefined) return undefined;
@@ -195,7 +199,7 @@ export class Evaluator {
     if (elements.length < 2 || set.conditions.length > 0) return undefined;
     const results = elements.map((result) => {
       const body = this.environment.names.unfold(whole)!;
-      // Through the cache, so that the name is evaluated again under a prime.
+      // The element is bound through the cache, so that the name is evaluated again under a prime.
       this.#cache.set(body.scope.names.get(choice.id) as Closure, { result, conditions: [] });
       return this.value(body);
     });

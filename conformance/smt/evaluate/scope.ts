@@ -15,7 +15,7 @@ export interface Closure {
 
 export type Binding = Closure | Value;
 
-/** What the enclosing INSTANCEs substitute. */
+/** The substitutions of the enclosing INSTANCEs. */
 interface Instance {
   readonly substitutions: ReadonlyMap<string, Closure>;
   /** One closure for each definition without parameters, so that its value can be cached. */
@@ -23,7 +23,7 @@ interface Instance {
 }
 
 export interface Scope {
-  /** By id. `@` is the value that EXCEPT replaces. */
+  /** Keyed by id. `@` is the value that EXCEPT replaces. */
   readonly names: ReadonlyMap<string, Binding>;
   readonly instance: Instance;
 }
@@ -51,7 +51,7 @@ export const builtinOf = ({ term }: Closure): string | undefined =>
     ? (aliases[term.name] ?? term.name)
     : undefined;
 
-/** The operator's definition is a placeholder for Java code. */
+/** Whether the operator's definition is only a placeholder for Java code. */
 const isPrimitive = (operator: Operator): boolean =>
   isJavaOnly(operator) || isStandard(operator.name, operator.module);
 
@@ -88,7 +88,7 @@ export class Names {
 
   constructor(
     readonly declared: Declared,
-    /** Whether an id is that of a variable, in any module. */
+    /** Whether an id belongs to a variable of any module. */
     readonly isVariable: (id: string) => boolean,
   ) {}
 

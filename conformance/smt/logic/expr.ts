@@ -13,10 +13,12 @@ export interface Interval {
 /** An uninterpreted function. */
 export interface SmtSymbol {
   readonly id: number;
-  /** For readers of a script; need not be unique. */
+  /** A name that makes the script readable. It need not be unique. */
   readonly name: string;
   readonly sort: Sort;
-  /** It represents a constant of the spec. This affects only the choice of triggers. */
+  /**
+   * Whether the symbol represents a constant of the spec. This affects only the choice of triggers.
+   */
   readonly isConstant?: boolean;
   /** Used only to expand quantifiers. The formulas must assert the bounds themselves. */
   readonly bounds?: Interval | undefined;
@@ -48,7 +50,7 @@ let steps = 0;
 
 export const nextId = (): number => ++lastId;
 
-/** Releases the table and renews the size limits. Existing expressions remain valid. */
+/** Clears the intern table and resets the size limits. Existing expressions remain valid. */
 export function resetExpressions(): void {
   table.clear();
   steps = 0;
@@ -57,7 +59,7 @@ export function resetExpressions(): void {
 export const tooLarge = (): Untranslatable =>
   new Untranslatable('the translation is too large', 'use smaller constants in the cfg');
 
-/** Counts work instead of time, so that the same spec is refused on every machine. */
+/** Counts work instead of time, so that the same specs are rejected on every machine. */
 export function countStep(): void {
   if (++steps > maxSteps || table.size > maxExpressions) throw tooLarge();
 }
@@ -112,7 +114,9 @@ export function freshVariable(sort: Sort, height = 0): Expr {
   return variable;
 }
 
-/** The same variable for the same arguments, which makes formulas comparable by identity. */
+/**
+ * Returns the same variable for the same arguments, which makes formulas comparable by identity.
+ */
 export const canonicalVariable = (name: string, sort: Sort, height = 0): Expr =>
   intern(`variable ${name} ${sort} ${height}`, () => freshVariable(sort, height));
 

@@ -13,7 +13,9 @@ import {
   type Interval,
 } from './expr.ts';
 
-/** A function is called only if the operands before it leave the result open. */
+/**
+ * A function operand is lazy: it is called only if the earlier operands do not decide the result.
+ */
 export type Operand = Expr | (() => Expr);
 
 export function not(a: Expr): Expr {

@@ -1,4 +1,4 @@
-// Substitution and quantifiers.
+// Rewriting of SMT expressions: substitution and the construction of quantifiers.
 
 import {
   allOf,

@@ -50,7 +50,7 @@ function axiomsOf(roots: readonly Expr[]): readonly Expr[] {
 export class Script {
   readonly text: string;
   readonly symbols = new Map<SmtSymbol, string>();
-  /** By TLA+ text. */
+  /** Keyed by TLA+ text. */
   readonly atoms = new Map<string, { readonly expr: Expr; readonly name: string }>();
   readonly #uses = new Map<Expr, number>();
   readonly #texts = new Map<Expr, string>();

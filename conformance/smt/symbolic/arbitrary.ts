@@ -84,7 +84,7 @@ export class BoundUnknowns implements Unknowns {
     );
   }
 
-  /** Returns the variables to bind. Any later one would escape the quantifier. */
+  /** Returns the variables to bind. A variable created later would escape the quantifier. */
   close(): readonly Expr[] {
     this.#isClosed = true;
     return [...this.#variables.values()];
@@ -124,7 +124,7 @@ function oneOf<T>(
 
 const knownParts = new WeakMap<SetValue, readonly Part[]>();
 
-/** The same parts on every call, so that a slot means the same for all keys. */
+/** Returns the same parts on every call, so that a slot has the same meaning for all keys. */
 function stableParts(set: SetValue): readonly Part[] {
   const parts = knownParts.get(set) ?? set.parts(maxListedElements);
   knownParts.set(set, parts);
@@ -163,7 +163,8 @@ function arbitrarySequence(elements: SetValue, slot: Slot): Value {
   const unknown = slot.child('length').unknown('Int');
   const { maxSize } = slot.unknowns;
   let length = maxSize === undefined ? unknown : integer(0);
-  // A negative length passes for <<>> in `Seq(S) \cup {<<>>}`, so a quantifier must not offer one.
+  // A negative length would be accepted as <<>> in `Seq(S) \cup {<<>>}`, so a quantifier must not
+  // produce one.
   if (slot.unknowns instanceof BoundUnknowns)
     length = ite(atMost(integer(0), length), length, integer(0));
   for (let n = 1; n <= (maxSize ?? 0); n++)
@@ -171,7 +172,7 @@ function arbitrarySequence(elements: SetValue, slot: Slot): Value {
   return makeSequence(length, (index) => arbitrary(elements, slot.child('at', [index])));
 }
 
-/** At most one element for each of `count` slots. */
+/** An arbitrary subset with at most `count` elements, each in a slot of its own. */
 function boundedSubset(set: SetValue, slot: Slot, count: number): SetValue {
   return union(
     Array.from({ length: count }, (_, i) =>

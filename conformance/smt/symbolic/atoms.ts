@@ -1,8 +1,9 @@
 // Assigns strings and model values to SMT sorts.
 //
-// Each open set has a sort of its own, which it shares only with the open sets that it overlaps in
-// the cfg. Its elements in the cfg become named elements of that sort. A proof thus covers the cfg's
-// instance, and every other one whose new elements differ from the values that the spec names.
+// An open set is a constant set whose size the proof does not fix. Each has a sort of its own,
+// which it shares only with the open sets that it overlaps in the cfg. Its elements in the cfg
+// become named elements of that sort. A proof thus covers the cfg's instance, and every other
+// instance whose new elements differ from the values that the spec names.
 
 import { isModelValue, modelValue, type TlaValue } from '../../value/value.ts';
 import { atom, integer, truth, type Expr, type Sort } from '../logic/expr.ts';

@@ -1,5 +1,5 @@
-// CHOOSE. A proof may assume that the result is in the set and is the same for the same set, but
-// not which element it is. It therefore holds for TLC's choice and for any other.
+// Translates CHOOSE. A proof may assume that the result is in the set and is the same for the same
+// set, but not which element it is. The proof therefore holds for TLC's choice and for any other.
 
 import { and, anyOf, eq, implies, not } from '../logic/operators.ts';
 import {
@@ -35,7 +35,7 @@ interface Candidate extends Part {
   /** Determines `value` as a function of `variables`. */
   readonly key: string;
   /**
-   * The set is not empty. This must imply that `guard` has a solution even where the set is
+   * True if the set is not empty. This must imply that `guard` has a solution even where the set is
    * undefined, because the axiom of a choice is asserted whether or not the choice is evaluated.
    */
   readonly isPossible: Expr;
@@ -115,11 +115,11 @@ export class Choices {
       ? parts[0]!.value
       : this.#skolemize(byIndex(parts) ?? byLayout(candidates));
     if (value === undefinedValue) return value;
-    // Caches and merged sets exchange equal values, and one that is not a Skolem term may also
-    // occur where it is not in the domain.
+    // Caches and merged sets treat equal values as interchangeable, so a value that is not a Skolem
+    // term may also occur where it is not in the domain. Its origin is therefore not recorded.
     const isPlain = isUnique || constantText(value) !== undefined;
     if (isPlain && domain.parts(maxTableSize).length > 1) return value;
-    // A copy, because the same value may be used where the choice is not defined.
+    // The value is copied, because the original may be used where the choice is not defined.
     const chosen = { ...value };
     this.#chosenFrom.set(chosen, domain);
     return chosen;

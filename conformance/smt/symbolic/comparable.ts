@@ -1,4 +1,5 @@
-// TLA+ does not say whether 1 = "a", and TLC stops there. Only a model value differs from everything.
+// The conditions under which two values can be compared. TLA+ does not say whether 1 = "a", and TLC
+// reports an error. Only a model value can be compared with a value of any kind.
 
 import { TRUE, truth, type Expr } from '../logic/expr.ts';
 import { isModelSort, isStringSort } from './atoms.ts';
@@ -20,7 +21,10 @@ export const areComparable = (a: Value, b: Value): Expr =>
     }),
   );
 
-/** Whether the set can hold values of this kind at all. A type such as `Nat \cup {"none"}` can. */
+/**
+ * Whether the set can contain values of this value's kind. A set such as `Nat \cup {"none"}`
+ * contains several kinds.
+ */
 export function isComparableWithElements(value: Value, set: SetValue): Expr {
   const kinds = new Set(
     set.parts(0).flatMap((part) => casesOf(part.value).map((each) => kindOf(each.value))),

@@ -1,4 +1,4 @@
-// Images, cardinality and substitution.
+// Images and cardinality of symbolic sets, and substitution in symbolic values.
 
 import { and, anyOf, ite, not, plus } from '../logic/operators.ts';
 import { freshVariable, integer, type Expr } from '../logic/expr.ts';
@@ -89,8 +89,8 @@ function replaceIn(value: Value, by: Substitution, inward: Substitution): Value 
 }
 
 /**
- * Sets and functions are evaluated on demand, possibly on arguments that contain the same variables.
- * Swapping those with fresh ones keeps the substitution from capturing them.
+ * Sets and functions are evaluated on demand, possibly on arguments that contain the substituted
+ * variables. Swapping these variables with fresh ones keeps the substitution from capturing them.
  */
 export function substituteValue(value: Value, by: Substitution): Value {
   const [swap, outward] = [new Map<Expr, Expr>(), new Map<Expr, Expr>()];

@@ -1,4 +1,4 @@
-// Constructs functions and sequences.
+// Constructs symbolic functions and sequences.
 
 import { and, atMost, eq, ite, minus, plus } from '../logic/operators.ts';
 import { FALSE, integer, integerOf, TRUE, truth, type Expr } from '../logic/expr.ts';
@@ -53,7 +53,7 @@ export function update(f: Value, key: Value, value: Value): Value {
 export function isSequence(value: Value): Expr {
   return testCases(value, (each) => {
     if (each.kind === 'table') return truth(isTuple(each));
-    // This is how the type of a variable constrains its length.
+    // Through this condition, the type of a variable constrains the length of its sequence.
     if (each.kind === 'sequence') return atMost(integer(0), each.length);
     if (each.kind !== 'function') return FALSE;
     const { domain } = each;

@@ -1,4 +1,5 @@
-// Values that consist of a fixed number of scalars can be arguments of SMT functions.
+// Layouts describe values that consist of a fixed number of scalars. Such values can be arguments
+// of SMT functions.
 
 import { allOf, and } from '../logic/operators.ts';
 import { countStep, FALSE, truth, type Expr, type Sort } from '../logic/expr.ts';

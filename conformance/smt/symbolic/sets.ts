@@ -1,4 +1,4 @@
-// Sets and quantifiers, as far as they need no equality of elements.
+// The operations on symbolic sets, including quantifiers, that do not need equality of elements.
 
 import { allOf, and, anyOf, atMost, boundsOf, implies } from '../logic/operators.ts';
 import {

@@ -21,7 +21,7 @@ import {
   type Uniform,
 } from './value.ts';
 
-/** `list` returns undefined if there are too many elements; a quantifier then ranges over all. */
+/** `list` returns undefined if there are too many elements. A quantifier then ranges over them. */
 function typeSet(
   superset: Superset,
   has: (value: Uniform) => Expr,

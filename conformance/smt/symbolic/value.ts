@@ -1,5 +1,6 @@
-// Symbolic TLA+ values. Only scalars are SMT expressions; sets and functions are described by what
-// can be asked of them, so the solver sees first-order formulas and specs need no annotations.
+// Symbolic TLA+ values. Only scalars are SMT expressions. Sets and functions are described by their
+// operations (membership, application), so the solver sees first-order formulas and specs need no
+// annotations.
 //
 // Every operation is total. Where TLA+ leaves a result undefined it is arbitrary, and the evaluator
 // emits an obligation that this case cannot occur.
@@ -46,7 +47,7 @@ export interface Part extends Case {
   readonly variables: readonly Expr[];
 }
 
-/** A superset whose structure says how to represent an arbitrary element. */
+/** A superset whose structure determines how an arbitrary element is represented. */
 export type Superset =
   | { readonly kind: 'subsets' | 'sequences'; readonly of: SetValue }
   | { readonly kind: 'functions'; readonly domain: SetValue; readonly range: SetValue }
@@ -57,8 +58,8 @@ export interface SetValue {
   readonly kind: 'set';
   readonly has: (value: Value) => Expr;
   /**
-   * The set is the union of these, which may overlap. Up to about `limit` elements are listed as
-   * parts without variables. Each call returns new variables.
+   * The set is the union of these parts, which may overlap. Up to about `limit` elements are listed
+   * as parts without variables. Each call returns new variables.
    */
   readonly parts: (limit: number) => readonly Part[];
   readonly superset?: Superset | undefined;
@@ -82,7 +83,7 @@ export const undefinedValue: Variant = { kind: 'variant', cases: [] };
 
 /** Functions with more keys are not expanded into tables. */
 export const maxTableSize = 32;
-/** The most elements that are listed for an operator that needs them all. */
+/** The maximum number of elements to list for an operator that needs all of them. */
 export const maxListSize = 1024;
 
 export const scalar = (expr: Expr): Scalar => ({ kind: 'scalar', expr });
@@ -142,7 +143,7 @@ const constantTexts = new WeakMap<Value, string | undefined>();
 export function constantText(value: Value): string | undefined {
   if (value.kind === 'scalar') {
     const { literal } = value.expr;
-    // A model value may be called `true`.
+    // Booleans are printed in upper case, because a model value may be named `true`.
     return typeof literal === 'boolean' ? String(literal).toUpperCase() : literal?.toString();
   }
   if (!constantTexts.has(value)) constantTexts.set(value, compositeText(value));
