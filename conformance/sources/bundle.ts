@@ -1,6 +1,7 @@
 /**
- * Finds the bundled form of the toolkit (rolldown.config.js), which loads in a third of the time.
- * A bundle that is older than the compiled modules is never used: caches are keyed by the modules.
+ * Finds the bundled form of the toolkit (rolldown.config.js), which loads in a third of the time. A
+ * bundle that is older than the compiled modules is never used, because caches are keyed by the
+ * modules.
  */
 import { statSync } from 'node:fs';
 
@@ -13,12 +14,12 @@ function modifiedMs(file: URL): number | undefined {
   return statSync(file, { throwIfNoEntry: false })?.mtimeMs;
 }
 
-/** The bundle's entry for a compiled module, or the module itself if there is no current one. */
+/** The bundle's entry for a compiled module, or the module itself if no bundle is up to date. */
 export function preferBundle(module: URL): URL {
   if (!module.href.startsWith(toolkit.href)) return module;
   const name = module.href.slice(toolkit.href.length).replaceAll('/', '-');
   const entry = new URL(`../quick/${name}`, toolkit);
-  // An installed package has no build record, and never changes.
+  // An installed package has no .tsbuildinfo, and never changes.
   const compiledMs = modifiedMs(new URL('.tsbuildinfo', toolkit)) ?? 0;
   return (modifiedMs(entry) ?? -1) >= compiledMs ? entry : module;
 }

@@ -1,10 +1,11 @@
 /**
- * The cache: a folder of entries named by the SHA-256 of what they were made from.
+ * The on-disk cache: a folder of entries, each named by the SHA-256 of its inputs.
  *
- * What must hold: an entry is whole or absent (written aside, then renamed), checked against its own
- * SHA-256 on each reading, and dropped with a warning where it does not match. Two processes may use it
- * at once: both write the same bytes under the same name. A cache that cannot be written costs time,
- * never a result: that is a warning too.
+ * Invariants:
+ * - An entry is complete or absent, because it is written to a temporary file and then renamed.
+ * - Every read verifies the entry's checksum. A corrupt entry is dropped with a warning.
+ * - Several processes may share the cache, because they write the same bytes under the same key.
+ * - A failed write is only a warning. It costs time, but never changes a result.
  */
 import { createHash, randomUUID } from 'node:crypto';
 import type { Stats } from 'node:fs';
@@ -16,23 +17,23 @@ import { makeFolder } from './makeFolder.ts';
 const magic = Buffer.from('bisimc1\n');
 const digestBytes = 32;
 const cacheBytesMax = 2 * 2 ** 30;
-/** Whoever may write the folder replaces an entry, and never changes one. */
+/** Entries are never modified in place. A user who can write the folder replaces them instead. */
 const entryMode = 0o644;
 const othersWrite = 0o022;
 
 interface CacheOptions {
-  /** BISIM_CACHE, else the platform's cache folder, where not given. */
+  /** Default: BISIM_CACHE, or else the platform's cache folder. */
   readonly folder?: string | undefined;
   readonly warn?: ((message: string) => void) | undefined;
 }
 
-/** Where the cache is unless told otherwise. */
+/** The default location of the cache. */
 export function cacheFolder(environment: Readonly<Record<string, string | undefined>>): string {
   const chosen = environment['BISIM_CACHE'];
   return chosen !== undefined && chosen !== '' ? chosen : envPaths('bisim', { suffix: '' }).cache;
 }
 
-/** The name of what was made from `parts`; their boundaries count. */
+/** The key for a result computed from `parts`. The boundaries between the parts affect the key. */
 export function cacheKey(parts: readonly (string | Uint8Array)[]): string {
   const hash = createHash('sha256');
   for (const part of parts) {
@@ -52,7 +53,10 @@ export class Cache {
     this.warn = options.warn ?? ((message) => process.emitWarning(message));
   }
 
-  /** The bytes kept under `key`; undefined where there are none, or none that are whole. */
+  /**
+   * Returns the bytes stored under `key`, or undefined if the entry is missing or corrupt. Set
+   * `isCode` if the bytes will be executed.
+   */
   async get(key: string, o: { readonly isCode?: boolean } = {}): Promise<Buffer | undefined> {
     const path = this.path(key);
     let entry: Buffer | undefined;
@@ -76,7 +80,7 @@ export class Cache {
     return payload;
   }
 
-  /** Keeps `bytes` under `key`. Never throws: a full disk is a warning. */
+  /** Stores `bytes` under `key`. An I/O error, such as a full disk, is only a warning. */
   async put(key: string, bytes: Uint8Array): Promise<void> {
     const path = this.path(key);
     const aside = `${path}.${process.pid}.${randomUUID()}.part`;
@@ -115,7 +119,10 @@ export class Cache {
     await rm(this.path(key), { force: true }).catch(() => undefined);
   }
 
-  /** Removes the entries used longest ago, until at most `bytesMax` are left. Returns the bytes freed. */
+  /**
+   * Evicts the least recently used entries until at most `bytesMax` remain. Returns the bytes
+   * freed.
+   */
   async prune(bytesMax = cacheBytesMax): Promise<number> {
     const entries = await this.entries();
     entries.sort((a, b) => b.usedMs - a.usedMs);
@@ -152,7 +159,10 @@ export class Cache {
   }
 }
 
-/** Undefined for code that another user may have written: it would run as this one. */
+/**
+ * Returns undefined for code that another user may have written, because it would run with this
+ * user's rights.
+ */
 async function readEntry(path: string, isCode: boolean): Promise<Buffer | undefined> {
   const file = await open(path);
   try {
@@ -162,7 +172,7 @@ async function readEntry(path: string, isCode: boolean): Promise<Buffer | undefi
   }
 }
 
-/** Windows has no such owners. */
+/** Whether only this user or root can write the file. Always true on Windows, which has no uids. */
 function isOwn({ uid, mode }: Stats): boolean {
   const own = process.getuid?.();
   return own === undefined || ((uid === own || uid === 0) && (mode & othersWrite) === 0);

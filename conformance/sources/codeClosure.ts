@@ -1,7 +1,9 @@
 /**
- * What a piece of TypeScript or JavaScript is made of: the file and all it imports by
- * relative path. What must hold: no file that can change a result is left out, or `opaque`
- * says why nobody can know; a result of opaque code is never taken from a cache.
+ * Computes the import closure of a TypeScript or JavaScript file: the file and everything that it
+ * imports by relative path, transitively.
+ *
+ * Invariant: the closure includes every file that can affect a result, or else `opaque` says why
+ * that cannot be determined. The results of opaque code are never read from a cache.
  */
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
@@ -10,37 +12,42 @@ import { fileURLToPath } from 'node:url';
 
 export interface CodeClosure {
   readonly entry: string;
-  /** Absolute paths, the entry among them, sorted. */
+  /** Sorted absolute paths, including the entry. */
   readonly files: readonly string[];
-  /** Packages imported by name, `node:` ones included, sorted. */
+  /** Sorted names of the imported packages, including `node:` modules. */
   readonly packages: readonly string[];
-  /** Why the files and packages may not be all that the code reads. */
+  /** Set if the code may depend on more than these files and packages. It gives the reason. */
   readonly opaque?: string;
 }
 
 const literalImport =
   /(?<!['"`])\bfrom\s*(?:'([^'\n]+)'|"([^"\n]+)")|\bimport\s*\(?\s*(?:'([^'\n]+)'|"([^"\n]+)")/g;
-/** Nothing of it is left when the code runs. */
+/** Type-only imports, which are erased before the code runs. */
 const typeImport = /^import type (?:\{[\w\s,$]*\}|(?:\* as )?[\w$]+) from\b/gm;
-/** An import of anything but one literal: the name may be put together from several. */
+/** An import whose specifier is not a single string literal, and so may be computed at run time. */
 const computedImport =
   /\bimport\s*\(\s*(?!(?:'[^'\n]*'|"[^"\n]*")\s*[,)])|\brequire\s*\(|\bcreateRequire\b/;
-/** What reaches other programs, or the machine, without any import. */
+/** Globals through which code can reach other programs or the machine without an import. */
 const globalReader = /(?<![.\w])fetch\s*\(|\bnew\s+(WebSocket|EventSource)\b|\bglobalThis\b/;
-/** `process` asked for something, spread, given a name or handed on; not the word in a sentence. */
+/**
+ * Uses of `process` (accessed, spread, assigned or passed as an argument) and of `import.meta.env`.
+ * The word "process" in a sentence does not match.
+ */
 const environment =
   /(?:(?<![.\w])|\.\.\.|\bglobal\.)process\s*(?:[?!]?\.|\[)|(?:(?<![=!<>])=|\.\.\.)\s*process\b(?!\s*\()|[(,]\s*process\s*\)|\(\s*process\s*(?:,|as\b)|\bimport\s*\.\s*meta\s*\??\.\s*env\b|=\s*import\s*\.\s*meta\b(?!\s*\??\.)/;
-/** What differs each time it is asked. */
+/** Randomness and clocks. */
 const chance =
   /\bMath\s*\.\s*random\b|\bDate\s*\.\s*now\b|\bnew\s+Date\s*(\(\s*\)|[^\s(])|\bperformance\s*\.|\brandom(UUID|Bytes|Int)\b|\bgetRandomValues\b/;
-/** Built-in modules through which code can read what no import names. */
+/** Built-in modules through which code can read inputs that are not imports. */
 const readers =
   /^(node:)?(fs|fs\/promises|child_process|cluster|worker_threads|net|tls|dgram|dns|http|https|http2|module|vm|sqlite|os|process)$/;
 const toolkitRoots = ['../../..', '../..'].map((way) =>
   fileURLToPath(new URL(way, import.meta.url)).replace(/[\\/]$/, ''),
 );
 
-/** Follows every relative import from the entry. Matches inside comments only widen the set. */
+/**
+ * Follows every relative import from the entry. A match inside a comment only enlarges the closure.
+ */
 export function codeClosure(entry: string): CodeClosure {
   const files = new Set<string>();
   const packages = new Set<string>();
@@ -59,7 +66,7 @@ export function codeClosure(entry: string): CodeClosure {
         if (!isLocked(path, name)) opaque ??= `${path} imports ${name}, which is not in a lockfile`;
       } else {
         const found = candidatesOf(path, name);
-        if (found.length === 0) opaque ??= `${path} imports ${name}, which is not there`;
+        if (found.length === 0) opaque ??= `${path} imports ${name}, which does not exist`;
         if (existsSync(resolve(dirname(path), name, 'package.json')))
           opaque ??= `${path} imports ${name}, whose package.json may name any file`;
         open.push(...found);
@@ -75,7 +82,10 @@ export function codeClosure(entry: string): CodeClosure {
   };
 }
 
-/** As where the package is imported by its name: the toolkit does not read what would change a result. */
+/**
+ * The toolkit reads nothing that would change a result. Its files are therefore trusted, as they
+ * are when it is imported by its package name.
+ */
 function isToolkit(path: string): boolean {
   return toolkitRoots.some((root) => path.startsWith(join(root, 'conformance') + sep));
 }
@@ -90,8 +100,8 @@ function opaqueText(path: string, text: string): string | undefined {
 }
 
 /**
- * Whether a lockfile tells what the package is. A package that is linked from elsewhere, as the
- * members of a workspace are, changes without it; so does what stands behind an alias.
+ * Whether a lockfile pins the package's content. A linked package, such as a workspace member, or
+ * the target of an alias can change while the lockfile does not.
  */
 function isLocked(from: string, name: string): boolean {
   if (isBuiltin(name)) return true;
@@ -106,10 +116,10 @@ function isLocked(from: string, name: string): boolean {
   }
 }
 
-/** What jiti, and Node behind it, try at the end of a name. */
+/** The file extensions that jiti and Node try when they resolve an import. */
 const extensions = ['js', 'mjs', 'cjs', 'ts', 'tsx', 'mts', 'cts', 'mtsx', 'ctsx', 'json', 'node'];
 
-/** Every file that the name may stand for: which of them runs is up to the loader. */
+/** Returns every file that the specifier may resolve to. The loader decides which of them runs. */
 function candidatesOf(from: string, name: string): string[] {
   const base = resolve(dirname(from), name);
   const source = base.replace(/\.([cm]?)js(x?)$/, '.$1ts$2');

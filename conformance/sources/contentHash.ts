@@ -1,6 +1,8 @@
 /**
- * SHA-256 over parts and files. What must hold: equal hashes mean equal content, so each part
- * is written with its length, and each file with its path relative to a root.
+ * SHA-256 hashes of strings, bytes and files.
+ *
+ * Invariant: equal hashes imply equal content. Each part is therefore hashed with its length, and
+ * each file with its path relative to a root.
  */
 import { createHash } from 'node:crypto';
 import { readFileSync, readdirSync } from 'node:fs';
@@ -15,7 +17,7 @@ export function hashParts(parts: readonly (string | Uint8Array)[]): string {
   return hash.digest('hex');
 }
 
-/** Names and contents of the files, in an order of their own. */
+/** Hashes the names and contents of the files. The order of `paths` does not matter. */
 export function hashFiles(root: string, paths: Iterable<string>): string {
   const parts: (string | Uint8Array)[] = [];
   for (const path of [...new Set(paths)].sort()) {
@@ -24,7 +26,7 @@ export function hashFiles(root: string, paths: Iterable<string>): string {
   return hashParts(parts);
 }
 
-/** Every file below a folder, in a defined order. */
+/** Recursively lists the files under a folder that pass the filter, sorted by path. */
 export function filesBelow(folder: string, keep: (path: string) => boolean): string[] {
   const found: string[] = [];
   for (const entry of readdirSync(folder, { withFileTypes: true })) {
@@ -36,8 +38,8 @@ export function filesBelow(folder: string, keep: (path: string) => boolean): str
 }
 
 /**
- * Is what a result was made of still what it was? One that took a while is not kept under the hash of
- * files that were edited meanwhile, or are gone.
+ * Whether the inputs of a result still have this hash. Callers check this before they cache the
+ * result of a long computation, during which files may have been edited or deleted.
  */
 export function isStill(hash: string, now: () => string): boolean {
   try {
@@ -47,7 +49,7 @@ export function isStill(hash: string, now: () => string): boolean {
   }
 }
 
-/** `isStill`, of a hash that has to be waited for. */
+/** Like `isStill`, for a hash that is computed asynchronously. */
 export async function isStillAsync(hash: string, now: () => Promise<string>): Promise<boolean> {
   try {
     return (await now()) === hash;

@@ -1,8 +1,8 @@
 const newline = 10;
 
 /**
- * Cuts a stream of chunks into runs of whole lines. Only a line that spans chunks is copied, so a
- * run is valid until the next one is requested.
+ * Splits a stream of chunks into runs, which are buffers of complete lines. Only a line that spans
+ * chunks is copied, so a run is valid only until the next one is requested.
  */
 export class LineRuns {
   readonly #droppedPrefix: number | undefined;

@@ -1,7 +1,8 @@
 /**
- * Loads TypeScript or JavaScript of the user: configs, bindings, and staged copies of them.
- * What must hold: each load evaluates every module once, however many import it, and shares
- * nothing with any other load, so that a patched copy under an old path is never the old code.
+ * Loads the user's TypeScript or JavaScript: configs, bindings, and staged copies of them.
+ *
+ * Invariant: each load evaluates every module once, however many modules import it, and shares no
+ * module with another load. A patched copy at a reused path therefore never runs the old code.
  */
 import { readFileSync, statSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -15,7 +16,7 @@ import { unreadForm } from './savedText.ts';
 import { UsageError } from './usageError.ts';
 
 export interface LoadOptions {
-  /** Where transpiled sources are kept; none when absent. */
+  /** The folder in which transpiled sources are cached. Default: no caching. */
   readonly cacheFolder?: string;
   /** Also transpiles a JavaScript entry file, which Node would otherwise evaluate once per process. */
   readonly alwaysTranspile?: boolean;
@@ -24,10 +25,13 @@ export interface LoadOptions {
 }
 
 const loadMsDefault = 120_000;
-/** A short limit is meant for the run itself, and must leave time for transpiling. */
+/** A short time limit is meant for the run itself, so loading always gets at least this long. */
 const loadMsMin = 10_000;
 
-/** All exports of a module. Syntax errors and failing top-level code end in a UsageError. */
+/**
+ * Returns all exports of a module. Throws a UsageError on a syntax error or if top-level code
+ * fails.
+ */
 export async function loadModule(
   path: string,
   options: LoadOptions = {},
@@ -39,7 +43,8 @@ export async function loadModule(
     fsCache: options.cacheFolder ?? false,
     tryNative: false,
     interopDefault: false,
-    // A binding's `import 'bisim'` is the toolkit that runs: not transpiled again, not a second copy.
+    // A binding's `import 'bisim'` resolves to the running toolkit, not to a transpiled second
+    // copy.
     nativeModules: ['bisim'],
     ...(isBundled && { alias: bundleAliases(path) }),
   });
@@ -54,7 +59,7 @@ export async function loadModule(
   const timeoutMs = Math.max(loadMsMin, options.timeoutMs ?? loadMsDefault);
   const watch = { timeoutMs, activities: [`while ${path} was loaded`] };
   try {
-    // A worker is stopped by the thread that started it.
+    // A worker needs no watchdog, because the thread that started it can terminate it.
     const loading = isMainThread ? withDefaultSignals(() => withWatchdog(load, watch)) : load();
     return (await loading) as Record<string, unknown>;
   } catch (cause) {
@@ -95,10 +100,12 @@ function bundleAliases(importer: string): Record<string, string> {
 
 const sourceName = /\.(?:[cm]?[jt]sx?|json)$/;
 
-/** What no loader reads, and what to do about it; undefined of text. */
-function unreadable(path: string): readonly [what: string, next: string] | undefined {
+/**
+ * Returns the reason why the file cannot be loaded and a hint, or undefined if it is source text.
+ */
+function unreadable(path: string): readonly [reason: string, hint: string] | undefined {
   const another = 'Name the file that exports the binding or the config.';
-  if (!sourceName.test(path)) return ['is no TypeScript or JavaScript', another];
+  if (!sourceName.test(path)) return ['is not TypeScript or JavaScript', another];
   const bytes = readFileSync(path);
   const form = unreadForm(bytes);
   if (form === 'gzip') return ['is gzip-compressed', 'Unpack it first: gunzip.'];
@@ -106,10 +113,11 @@ function unreadable(path: string): readonly [what: string, next: string] | undef
   return bytes.includes(0) ? ['is not a text file', another] : undefined;
 }
 
-/** No source that anyone wrote is larger. */
+/** No handwritten source file is larger. */
 const sourceBytesMax = 16 << 20;
 
-// What the loader says of a folder is about its own way of looking; a huge file it reads whole.
+// Rejects anything that is not a source file. The loader's own error for a folder is confusing, and
+// it would read a huge file in full.
 function refuseOther(path: string): void {
   const there = statSync(path, { throwIfNoEntry: false });
   if (there?.isDirectory() === true) {

@@ -1,17 +1,19 @@
-/** Tells PlusCal in a module: an algorithm, and whether it was ever translated. */
+/** Detects a PlusCal algorithm in a module, and whether it has been translated. */
 
 const algorithm = /--(?:fair\s+)?algorithm\b/;
 
-/** An algorithm whose translation is missing: TLA+ sees a comment and nothing else. */
+/**
+ * Whether the module has an algorithm but no translation. To TLA+, the algorithm is only a comment.
+ */
 export const isUntranslated = (text: string): boolean =>
   algorithm.test(text) && !/^\s*\\\*+ BEGIN TRANSLATION/m.test(text);
 
 export const hasAlgorithm = (text: string): boolean => algorithm.test(text);
 
-/** What a cfg needs where the translator declares a value for variables that begin without one. */
+/** The cfg line that is needed if the algorithm declares a variable without an initial value. */
 export const defaultLine = 'CONSTANT defaultInitValue = defaultInitValue';
 
-/** What to do about constants to which the cfg gives no value. */
+/** The hint for constants to which the cfg assigns no value. */
 export function valueNext([first, ...others]: readonly string[]): string {
   if (first === 'defaultInitValue' && others.length === 0) {
     return `Add a line to the cfg: ${defaultLine}`;
@@ -19,12 +21,18 @@ export function valueNext([first, ...others]: readonly string[]): string {
   return `Add a line to the cfg for each: CONSTANT ${first} = …`;
 }
 
-/** Without one the translator writes none, however often it translates. */
+/**
+ * Adds a dummy checksum to a translation that has none. The translator only updates an existing
+ * checksum, and would never add one.
+ */
 export const withChecksum = (text: string): string =>
   text.replace(
     /^(\\\*+ BEGIN TRANSLATION)[ \t]*$/m,
     '$1 (chksum(pcal) = "0" /\\ chksum(tla) = "0")',
   );
 
-/** Translators write one since 2020: by it TLC knows whether the algorithm was edited later. */
+/**
+ * Translators have written a checksum since 2020. TLC uses it to detect later edits of the
+ * algorithm.
+ */
 export const hasChecksum = (text: string): boolean => /BEGIN TRANSLATION.*\bchksum\(/.test(text);

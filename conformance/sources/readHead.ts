@@ -1,6 +1,6 @@
 import { closeSync, openSync, readSync } from 'node:fs';
 
-/** The first bytes of a file. */
+/** Reads at most `bytesMax` bytes from the start of a file. */
 export function readHead(path: string, bytesMax: number): Buffer {
   const file = openSync(path, 'r');
   try {

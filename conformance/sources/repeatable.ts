@@ -1,13 +1,15 @@
 /**
- * Whether TLC comes to the same verdict each time it runs a spec. What must hold: a spec that picks at
- * random, asks the clock or the machine, or runs Java code that nobody here knows, is never answered
- * from a cache. Any mention of such an operator counts, in a comment too: that only costs a run.
+ * Determines whether TLC reaches the same verdict every time it runs a spec.
+ *
+ * Invariant: the result of a spec that uses randomness, the clock, the environment or unknown Java
+ * code is never read from a cache. Any mention of such an operator counts, even in a comment,
+ * because a false positive only costs a run.
  */
 import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { withoutComments } from './specText.ts';
 
-/** Operators of TLC and of the community's modules whose values differ from run to run. */
+/** Operators of TLC and of the CommunityModules whose values differ from run to run. */
 const impure = new RegExp(
   [
     String.raw`\b(?:RandomElement|Randomization|RandomSubset\w*|RandomSetOfSubsets\w*|TestRandom\w*`,
@@ -15,7 +17,7 @@ const impure = new RegExp(
     String.raw`IO(?:Utils|Env\w*|Exec\w*)|\w*Deserialize|CSV(?:Records|Read))\b`,
   ].join('|'),
 );
-/** Modules of TLC, and of proofs, in which there is nothing else of that kind. */
+/** Standard and proof modules that have no impure operators other than those listed above. */
 const known = new Set([
   'Naturals',
   'Integers',
@@ -47,7 +49,10 @@ function codeOf(text: string): string {
   return code.replace(/"(?:[^"\\\n]|\\.)*"/g, '""');
 }
 
-/** The word by which a verdict may differ the next time; undefined where none does. `files` are all modules at hand. */
+/**
+ * Returns the name of an operator or module that may change the verdict between runs, or undefined
+ * if there is none. `files` are the paths of all available modules.
+ */
 export function unrepeatable(files: readonly string[], cfg = ''): string | undefined {
   const texts = files.map((path) => readFileSync(path, 'utf8'));
   const own = new Set(files.map((path) => basename(path, '.tla')));

@@ -1,13 +1,15 @@
-// A file's bytes as the text that its editor or tool saved. What must hold: who reads a text that people bring does so
-// here, so that no encoding is read in one place and refused in another.
+// Decompresses and decodes the text files that users supply.
+//
+// Invariant: every such file is read through this module, so that all commands accept the same
+// encodings.
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { UsageError } from './usageError.ts';
 
-/** More than any trace or result has. */
+/** Larger than any real trace or result file. */
 const unpackedBytesMax = 1 << 30;
 
-/** The bytes of a file that may be packed by gzip. */
+/** Reads a file, and decompresses it if it is gzipped. */
 export function unpackedFile(path: string, name = path): Buffer {
   const bytes = readFileSync(path);
   if (unreadForm(bytes) !== 'gzip') return bytes;
@@ -19,7 +21,7 @@ export function unpackedFile(path: string, name = path): Buffer {
   }
 }
 
-/** UTF-8 or UTF-16, with or without a byte-order mark, which the decoder drops. */
+/** Decodes UTF-8, or UTF-16 with a byte-order mark. The decoder drops any byte-order mark. */
 export function savedText(bytes: Uint8Array): string {
   const [first, second] = bytes;
   const little = first === 0xff && second === 0xfe;
@@ -27,7 +29,7 @@ export function savedText(bytes: Uint8Array): string {
   return new TextDecoder(little ? 'utf-16le' : big ? 'utf-16be' : 'utf-8').decode(bytes);
 }
 
-/** The form of text that few programs read: packed, or two bytes a character. */
+/** Detects gzip or UTF-16, which most programs cannot read, from the first two bytes. */
 export function unreadForm([first, second]: Uint8Array): 'gzip' | 'utf-16' | undefined {
   if (first === 0x1f && second === 0x8b) return 'gzip';
   const isWide = (first === 0xff && second === 0xfe) || (first === 0xfe && second === 0xff);

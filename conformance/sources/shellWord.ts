@@ -1,4 +1,6 @@
-/** A word of a command that a user is shown, as a shell takes it: whatever stands in it stays one word. */
+/**
+ * Quotes an argument of a command that is shown to the user, so that a shell reads it as one word.
+ */
 export function shellWord(word: string): string {
   return /^[\w./:=@%+,-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 }

@@ -1,4 +1,4 @@
-/** The signals that end a command. */
+/** Handlers for the signals that terminate a command. */
 import { setImmediate } from 'node:timers/promises';
 
 const endSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
@@ -10,7 +10,7 @@ function listen(method: 'on' | 'off', some: Iterable<() => void>): void {
   for (const handler of some) for (const name of endSignals) process[method](name, handler);
 }
 
-/** Returns the function that removes the handler. */
+/** Calls the callback on a termination signal. Returns a function that removes the handler. */
 export function onEndSignal(end: () => void): () => void {
   const handler = (): void => {
     isSignalled = true;
@@ -26,8 +26,9 @@ export function onEndSignal(end: () => void): () => void {
 }
 
 /**
- * Lets a signal end the process at once during `work`. A handler cannot run while user code blocks
- * the thread, so Ctrl-C would otherwise be ignored. Throws instead if a signal has already arrived.
+ * Lets a signal terminate the process immediately during `work`. A handler cannot run while user
+ * code blocks the thread, so Ctrl-C would otherwise be ignored. Throws instead if a signal has
+ * already arrived.
  */
 export async function withDefaultSignals<T>(work: () => Promise<T>): Promise<T> {
   // Node drops a signal that it has caught but not yet dispatched when the last handler is removed.

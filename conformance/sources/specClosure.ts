@@ -1,7 +1,8 @@
 /**
- * What a TLA+ module is made of: the module and every module it may extend or instantiate
- * from its own folder and the library folders. Any word that is the name of a module there
- * counts, so that no clause can be overlooked; too many files only make a cache miss.
+ * Computes the import closure of a TLA+ module: the module and every module that it may extend or
+ * instantiate from its own folder and the library folders. Any word that matches the name of such a
+ * module counts as an import, so that no import is missed. An extra file can only cause a cache
+ * miss.
  */
 import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
@@ -9,11 +10,11 @@ import { UsageError } from './usageError.ts';
 
 export interface SpecClosure {
   readonly module: string;
-  /** Absolute paths of .tla files, sorted. */
+  /** Sorted absolute paths of .tla files. */
   readonly files: readonly string[];
 }
 
-/** `counted`: what of a module's text is looked through; all of it unless given. */
+/** `counted` selects the part of a module's text to scan for imports. Default: all of it. */
 export function specClosure(
   module: string,
   libraries: readonly string[],
@@ -37,7 +38,7 @@ export function specClosure(
     files.add(path);
     for (const [word] of counted(readFileSync(path, 'utf8')).matchAll(/\w+/g)) {
       const found = known.get(word);
-      // A folder may have such a name, and a link lead nowhere.
+      // The name may belong to a folder or to a dangling symbolic link.
       const isFile = found && statSync(found, { throwIfNoEntry: false })?.isFile();
       if (isFile) open.push(found);
     }
@@ -45,7 +46,7 @@ export function specClosure(
   return { module: root, files: [...files].sort() };
 }
 
-/** Is this module file part of the closure, by name? */
+/** Whether the closure contains the module file at this path. */
 export function includesModule(closure: SpecClosure, spec: string): boolean {
   return closure.files.includes(resolve(spec));
 }

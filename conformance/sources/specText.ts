@@ -1,6 +1,12 @@
-/** The text of a TLA+ module as the parser reads it: without comments, blank lines and what stands around the module. */
+/**
+ * Reduces a TLA+ module to the text that the parser reads: without comments, blank lines or the
+ * text before the module header.
+ */
 
-/** The end of the block comment whose content starts at `from`. Within it only its own marks count. */
+/**
+ * The end of the block comment whose content starts at `from`. Inside it, only nested comment
+ * delimiters are significant.
+ */
 export function commentEnd(text: string, from: number): number {
   const mark = /\(\*|\*\)/g;
   mark.lastIndex = from;

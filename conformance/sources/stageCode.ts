@@ -1,6 +1,6 @@
 /**
- * A copy of a binding's import closure in a folder of its own, some files replaced: how a
- * code mutant is run without touching the project. Packages resolve through a link to the
+ * Copies a binding's import closure into a temporary folder and replaces some of its files, so that
+ * a code mutant can run without modifying the project. Packages resolve through a link to the
  * project's node_modules.
  */
 import { copyFileSync, existsSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -19,9 +19,9 @@ interface StagedCode {
 interface StageCodeOptions {
   readonly root: string;
   readonly closure: CodeClosure;
-  /** Absolute path of a file of the closure to the text it has in the copy. */
+  /** Replacement text for the copy, keyed by the absolute path of a file in the closure. */
   readonly replaced: ReadonlyMap<string, string>;
-  /** Temporary folders are made here. */
+  /** The folder in which temporary folders are created. */
   readonly temporary: string;
 }
 
@@ -35,7 +35,8 @@ export function stageCode({ root, closure, replaced, temporary }: StageCodeOptio
     );
   }
   const slot = freeSlot();
-  // Node itself loads what is no TypeScript, and keeps it by its path for good.
+  // Node loads files other than TypeScript itself and caches them by path for the life of the
+  // process, so their copies need a path that has not been used before.
   const isAnew = closure.files.some((path) => !/\.[cm]?tsx?$/.test(path));
   const folder = join(temporary, `code-${threadId}-${slot}${isAnew ? `-${(copies += 1)}` : ''}`);
   const dispose = (): void => {
@@ -70,7 +71,8 @@ export async function withStagedCode<T>(
 const used = new Set<number>();
 let copies = 0;
 
-// Paths come back from mutant to mutant, so that unchanged files are transpiled once.
+// Reuses the lowest free folder number, so that files that are the same in successive mutants are
+// transpiled only once.
 function freeSlot(): number {
   let slot = 0;
   while (used.has(slot)) slot += 1;
@@ -105,7 +107,7 @@ function linkPackages(folder: string, root: string): void {
   }
 }
 
-/** Folders between the root and the files: a workspace has packages of its own in them. */
+/** The folders between the root and the files. In a workspace, they may have their own packages. */
 function foldersBelow(root: string, files: readonly string[]): Set<string> {
   const found = new Set<string>();
   for (const file of files) {
@@ -122,7 +124,10 @@ function linkInner(folder: string, root: string, inner: string): void {
   if (existsSync(packages)) symlinkSync(packages, join(target, 'node_modules'), 'junction');
 }
 
-/** The nearest folder that holds all of the code: a workspace's, where a binding reaches beyond its project. */
+/**
+ * The nearest folder that contains all the files. It is the workspace root if a binding imports
+ * code from outside its project.
+ */
 export function codeRoot(root: string, files: readonly string[]): string {
   let at = resolve(root);
   while (!files.every((file) => file.startsWith(`${at}${sep}`)) && at !== dirname(at)) {

@@ -1,6 +1,7 @@
 /**
- * The toolkit's own sources, by room: what was read or judged by other code is not taken from a
- * cache. A room that is not there is an error, for its name alone would hash like no room at all.
+ * Hashes the toolkit's own sources by directory. Cache keys include these hashes, so that a result
+ * produced by different code is never reused. A missing directory is an error, because it would
+ * otherwise contribute nothing to the hash.
  */
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,10 +11,10 @@ import { filesBelow, hashFiles } from './contentHash.ts';
 const toolkitFolder = fileURLToPath(new URL('..', import.meta.url));
 const isCode = (path: string): boolean => /\.(js|tsx?)$/.test(path) && !path.endsWith('.d.ts');
 
-/** They are what runs: they do not change under it. */
+/** The hashes are memoized, because the running code does not change. */
 const known = new Map<string, string>();
 
-/** Of the rooms named, with all that stands below them; of the whole toolkit where none is. */
+/** Hashes the named top-level directories recursively, or the whole toolkit if none is named. */
 export function hashRooms(...rooms: readonly string[]): string {
   const name = rooms.join(' ');
   const hash = known.get(name) ?? hashNow(rooms);
@@ -21,7 +22,7 @@ export function hashRooms(...rooms: readonly string[]): string {
   return hash;
 }
 
-/** Of one of the files beside the rooms, in whichever form it runs. */
+/** Hashes a top-level file of the toolkit, as TypeScript source or compiled JavaScript. */
 export function hashEntry(name: string): string {
   const path = ['js', 'ts'].map((ending) => join(toolkitFolder, `${name}.${ending}`));
   return hashFiles(
@@ -41,7 +42,7 @@ function hashNow(rooms: readonly string[]): string {
 function folderOf(room: string): string {
   const folder = join(toolkitFolder, room);
   if (!statSync(folder, { throwIfNoEntry: false })?.isDirectory()) {
-    throw new Error(`the toolkit has no room ${room}: caches are keyed by it`);
+    throw new Error(`the toolkit has no directory ${room}: caches are keyed by it`);
   }
   return folder;
 }

@@ -1,6 +1,7 @@
 /**
- * What the user gave is wrong: a config, a table, a spec that does not parse, a binding that
- * does not fit. Exit code 2 of the command line; every one says what to do next.
+ * An error in the user's input, such as an invalid config or manifest, a spec that does not parse,
+ * or a binding that does not match its spec. The command line exits with code 2. `next` tells the
+ * user what to do.
  */
 export class UsageError extends Error {
   override readonly name = 'UsageError';

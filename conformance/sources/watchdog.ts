@@ -21,7 +21,9 @@ export const timerMsMax = 2 ** 31 - 1;
 
 interface Watch {
   readonly timeoutMs: number;
-  /** What the code may be doing, and a shared cell with the index of the current entry. */
+  /**
+   * Descriptions of what the code may be doing. `activity` is a shared cell with the current index.
+   */
   readonly activities: readonly string[];
   readonly activity?: Int32Array;
 }
@@ -95,7 +97,10 @@ async function hasDebugger(): Promise<boolean> {
   return process.features.inspector && (await import('node:inspector')).url() !== undefined;
 }
 
-/** Rejects with a `TimeLimitError` after the limit, even if `work` never yields. It is then abandoned. */
+/**
+ * Rejects with a `TimeLimitError` after the limit, even if `work` never yields. The work is then
+ * abandoned.
+ */
 export async function withWatchdog<T>(work: () => Promise<T>, watch: Watch): Promise<T> {
   if (await hasDebugger()) return work();
   const timeoutMs = Math.min(watch.timeoutMs, timerMsMax);
@@ -114,7 +119,7 @@ export async function withWatchdog<T>(work: () => Promise<T>, watch: Watch): Pro
     }, timeoutMs);
   });
   try {
-    // An interruption unwinds the whole stack, so the work gets one of its own.
+    // An interruption unwinds the whole stack, so the work starts on a fresh stack.
     return await Promise.race([new Promise(real.setImmediate).then(work), expired]);
   } finally {
     Atomics.store(armed, 0, 0);

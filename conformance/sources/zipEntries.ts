@@ -1,6 +1,7 @@
 /**
- * Reads a zip archive, which a jar is too, from memory. What must hold: an entry comes out as long as the
- * archive says, or not at all.
+ * Reads a zip archive, such as a jar, from memory.
+ *
+ * Invariant: an entry is returned only if it has the length that the archive declares.
  */
 import { inflateRawSync } from 'node:zlib';
 
@@ -15,7 +16,7 @@ export class ZipError extends Error {
   override readonly name = 'ZipError';
 }
 
-/** The entries whose name `wants`, by name. */
+/** Returns the content of each entry whose name passes the filter, keyed by name. */
 export function zipEntries(zip: Buffer, wants: (name: string) => boolean): Map<string, Buffer> {
   const end = endOf(zip);
   const count = zip.readUInt16LE(end + 10);
@@ -45,7 +46,7 @@ function contentOf(zip: Buffer, entry: number, name: string): Buffer {
   const packedBytes = zip.readUInt32LE(entry + 20);
   const bytes = zip.readUInt32LE(entry + 24);
   const local = zip.readUInt32LE(entry + 42);
-  // The local header repeats the name, with an extra field of its own length.
+  // The local header repeats the name, and its extra field may have a different length.
   const from = local + 30 + zip.readUInt16LE(local + 26) + zip.readUInt16LE(local + 28);
   const packed = zip.subarray(from, from + packedBytes);
   if (method !== stored && method !== deflated)

@@ -20,7 +20,7 @@ describe('a module of the user', () => {
     ['packed.ts', gzipSync(source), 'is gzip-compressed'],
     ['wide.ts', Buffer.from(`\ufeff${source}`, 'utf16le'), 'is saved as UTF-16'],
     ['picture.ts', Buffer.from('\x89PNG\r\n\x1a\n\0\0\0\rIHDR', 'latin1'), 'is not a text file'],
-    ['Lock.tla', Buffer.from('---- MODULE Lock ----\n===='), 'is no TypeScript or JavaScript'],
+    ['Lock.tla', Buffer.from('---- MODULE Lock ----\n===='), 'is not TypeScript or JavaScript'],
   ])('is refused for what it is: %s', async (name, bytes, what) => {
     writeFileSync(join(folder, name), bytes);
     await expect(loadModule(join(folder, name))).rejects.toThrow(`${name} ${what}`);
