@@ -1,6 +1,9 @@
-// The actions of a next-state relation: its disjuncts under the names by which people know them. Invariants: together
-// they are Next, and each can be called from a generated module with constant arguments, so that TLC's labels tell one
-// from the other: what depends on the state is quantified inside.
+// Describes the actions of a next-state relation: its disjuncts, with their names and parameters.
+//
+// Invariants:
+// - The disjunction of the actions is Next.
+// - A generated module can call each action with constant arguments, so that TLC's edge labels
+//   distinguish the calls. State-dependent arguments are quantified inside the action.
 
 import type { TlcLocation } from '../tlc/result.ts';
 import { inlineNext } from './behaviourSpec.ts';
@@ -12,9 +15,12 @@ import { isUnnamedEnd, terminating } from './terminating.ts';
 
 export interface SpecAction {
   readonly name: string;
-  /** The operator's own parameter names, less those that are given what depends on the state. */
+  /** The operator's parameter names, except those whose arguments depend on the state. */
   readonly params: readonly string[];
-  /** For each parameter the set its quantifier ranges over, as TLA+ text; '' where the argument is an expression. */
+  /**
+   * For each parameter, the set that its quantifier ranges over, as TLA+ text. It is '' if the
+   * argument is an expression.
+   */
   readonly domains: readonly string[];
   readonly location: TlcLocation;
 }
@@ -23,23 +29,25 @@ export interface SpecAction {
 export interface Disjunct {
   readonly action: string;
   readonly params: readonly string[];
-  /** `b \in Ballots`, in TLA+ text, outermost first. */
+  /** The quantifiers as TLA+ text, such as `b \in Ballots`, outermost first. */
   readonly binders: readonly {
     readonly names: readonly string[];
     readonly text: string;
     readonly domain: string;
   }[];
   readonly args: readonly string[];
-  /** What it is called by, where that is not the action's name. */
+  /** The operator to call, if it differs from the action's name. */
   readonly operator?: string;
-  /** Defines `operator`, where the spec does not: stands in each module that calls it. */
+  /**
+   * The definition of `operator`, if the spec has none. Every module that calls it must include it.
+   */
   readonly definition?: string;
-  /** What TLC calls its steps, where that is not the action's name. */
+  /** TLC's label for the disjunct's steps, if it differs from the action's name. */
   readonly label?: string;
   readonly location: TlcLocation;
 }
 
-/** The disjunct with these arguments, as TLA+ text. */
+/** Formats a call of the disjunct with these arguments as TLA+ text. */
 export function called(
   { action, operator = action }: Pick<Disjunct, 'action' | 'operator'>,
   args: readonly string[],
@@ -52,9 +60,9 @@ export const definitionsOf = (disjuncts: readonly Disjunct[]): string[] =>
 
 export interface NextOptions {
   readonly text: TextAt;
-  /** What the cfg overrides with `<-`. */
+  /** The names that the cfg overrides with `<-`. */
   readonly replaced: ReadonlySet<string>;
-  /** What a binding calls its actions. */
+  /** The action names that the binding uses. */
   readonly bound: ReadonlySet<string>;
 }
 
@@ -65,22 +73,23 @@ export function readNext(
 ): readonly Disjunct[] {
   const leaves = nextLeaves(syntax, next, o);
   if (leaves.length === 0) {
-    const message = `${next.name} has no action at all`;
-    throw new SpecError('no-actions', message, 'Give it one.', placeOf(next.span));
+    const message = `${next.name} has no actions`;
+    throw new SpecError('no-actions', message, 'Add an action.', placeOf(next.span));
   }
   const read = leaves.map((leaf) => new ReadLeaf(syntax, o.text, leaf));
   return read.map((each, index) => {
     const alike = read.filter(({ name }) => name === each.name);
-    // An action has the same parameters wherever it stands in Next.
+    // An action has the same parameters wherever it occurs in Next, so an argument counts as
+    // constant only if it is constant in every occurrence.
     const isGiven = (at: number): boolean => alike.every(({ isConstant }) => isConstant[at]);
     return each.disjunct(next, index, isGiven);
   });
 }
 
-/** A leaf with the text of what stands around it. */
+/** Converts a leaf of Next, with its enclosing quantifiers and conjuncts, into a `Disjunct`. */
 class ReadLeaf {
   readonly name: string;
-  /** By parameter: is its argument the same in every state? */
+  /** For each parameter, whether its argument is the same in every state. */
   readonly isConstant: readonly boolean[];
   private readonly layers: readonly Layer[];
   private readonly quantifiers: readonly Quantifier[];
@@ -135,7 +144,10 @@ class ReadLeaf {
     };
   }
 
-  /** The quantifiers that the given arguments speak of, and those that these speak of. */
+  /**
+   * The quantifiers that the arguments at these indexes refer to, directly or through other
+   * quantifiers.
+   */
   private needed(given: readonly number[]): readonly Quantifier[] {
     const words = new Set(given.flatMap((at) => wordsOf(this.args[at]!)));
     return this.quantifiers
@@ -148,7 +160,10 @@ class ReadLeaf {
       .toReversed();
   }
 
-  /** An operator over the given arguments alone: the disjunct as it stands in Next, for these of its steps. */
+  /**
+   * Defines an operator whose parameters are only the arguments at these indexes. Its body is the
+   * disjunct as it occurs in Next, restricted to the steps with those arguments.
+   */
   private defined(
     operator: string,
     given: readonly number[],
@@ -180,7 +195,7 @@ class ReadLeaf {
   }
 }
 
-/** The actions by name, in the order of Next, their parameters and domains. */
+/** The distinct actions with their parameters and domains, in the order of Next. */
 export function actionsOf(disjuncts: readonly Disjunct[]): SpecAction[] {
   const actions = new Map<string, SpecAction>();
   for (const { action, params, binders, args, location } of disjuncts) {
@@ -192,19 +207,21 @@ export function actionsOf(disjuncts: readonly Disjunct[]): SpecAction[] {
   return [...actions.values()];
 }
 
-// What is bound around an action of Next, as TLA+ text for a generated module: quantifiers, and the parameters of operators
-// that were looked into, each a quantifier over the one value it is given.
+// A binder around an action of Next, as TLA+ text for a generated module. It is either a quantifier
+// or a parameter of an expanded operator, written as a quantifier over a singleton set.
 
 export interface Quantifier {
   readonly names: readonly string[];
-  /** `b \in Ballots` */
+  /** For example, `b \in Ballots`. */
   readonly text: string;
   readonly domain: string;
-  /** Is its set the same in every state? */
+  /** Whether the domain is the same in every state. */
   readonly isConstant: boolean;
 }
 
-/** What stands around an expression: quantifiers, or conjuncts beside it. */
+/**
+ * One level of context around an expression: quantifiers (`bound`) or sibling conjuncts (`beside`).
+ */
 export type Layer =
   | { readonly kind: 'bound'; readonly by: readonly Quantifier[] }
   | {
@@ -213,11 +230,11 @@ export type Layer =
       readonly after: readonly string[];
     };
 
-/** Names and numbers, those in strings left out. */
+/** The identifiers and numbers in the text, outside string literals. */
 const wordsOf = (text: string): string[] =>
   text.replace(/"(?:[^"\\]|\\.)*"/g, '').match(/\w+/g) ?? [];
 
-/** Outermost first. */
+/** Converts the path to a leaf into layers of TLA+ text, outermost first. */
 function layersOf(syntax: SpecSyntax, text: TextAt, path: readonly Passed[]): readonly Layer[] {
   const found: Quantifier[] = [];
   const add = (names: readonly string[], bound: string, set: string, level: number): Quantifier => {

@@ -1,6 +1,9 @@
 /**
- * Model values that a generated module names. What must hold: each is a constant there, and declared once: a cfg may
- * give values such as `n1 = n1` that it alone uses, in `Server = {n1, n2}`, and the spec then knows no n1.
+ * Declares the model values that a generated module refers to.
+ *
+ * Invariant: each model value is declared as a constant exactly once. A cfg may assign a value such
+ * as `n1 = n1` that only the cfg uses, as in `Server = {n1, n2}`, and the spec then does not
+ * declare n1.
  */
 import { type Cfg, type CfgConstant, isOwnModelValue } from './cfg.ts';
 import { declarationsOf, type SpecDeclarations } from './declarations.ts';
@@ -8,9 +11,9 @@ import { loadSyntax, type SpecSource } from './loadSpec.ts';
 import { SpecError } from './specError.ts';
 
 interface AddedValues {
-  /** Lines of the generated module. */
+  /** The declarations to add to the generated module. */
   readonly lines: readonly string[];
-  /** All constants of its cfg. */
+  /** All constants of the generated module's cfg. */
   readonly constants: readonly CfgConstant[];
 }
 
@@ -34,7 +37,9 @@ export async function addedValues(
   };
 }
 
-/** Where SANY's export cannot be read, the cfg is taken to give values to constants of the spec alone. */
+/**
+ * If SANY's export cannot be read, assumes that the spec declares every name that the cfg assigns.
+ */
 async function declaredConstants(
   o: SpecSource,
   given: ReadonlySet<string>,

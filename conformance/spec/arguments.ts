@@ -1,5 +1,8 @@
-// The constant arguments of each action: as the cfg has them, or evaluated by TLC in one short run that explores nothing.
-// Invariants: every combination the quantifiers of Next allow is here once, and no other.
+// Enumerates the constant arguments of each action, either directly from the cfg or with one short
+// TLC run that explores no states.
+//
+// Invariant: the result contains exactly the combinations that the quantifiers of Next allow, once
+// each.
 
 import type { TlcResult } from '../tlc/result.ts';
 import { ValueTable, type ValueId } from '../value/table.ts';
@@ -14,17 +17,17 @@ import { askTlc, ownBehaviours, type AskOptions } from './tlcQuery.ts';
 
 export interface ArgumentRun {
   readonly instances: readonly ActionInstance[];
-  /** Constants of the spec as TLA+ text. */
+  /** The values of the spec's constants, as TLA+ text. */
   readonly constants: Readonly<Record<string, string>>;
-  /** Model values that the arguments name: they must be declared where the arguments are written. */
+  /** The model values in the arguments. A module that contains the arguments must declare them. */
   readonly modelValues: readonly string[];
-  /** What TLC and SANY warned of, where TLC was asked. */
+  /** The warnings of TLC and SANY, if TLC was run. */
   readonly warnings?: readonly string[];
 }
 
 const mark = '"@bisim ';
 
-/** More actions than this is no model one replays; TLC itself would crawl. */
+/** A model with more action instances is too large to replay, and would make TLC very slow. */
 const instancesMax = 20_000;
 
 function assumption(disjunct: Disjunct, index: number): string {
@@ -33,7 +36,7 @@ function assumption(disjunct: Disjunct, index: number): string {
   return `ASSUME ${quantifiers} ${prints.join('\n  /\\ ')}`;
 }
 
-/** Prints a value so that `records` finds it. */
+/** A TLA+ formula that prints a value in the form that `records` parses. */
 export const printed = (text: string): string => `PrintT("@bisim value") /\\ PrintT(${text})`;
 
 function definitionsFor(spec: SpecBehaviour): string[] {
@@ -49,7 +52,7 @@ function definitionsFor(spec: SpecBehaviour): string[] {
   ];
 }
 
-/** The printed lines as records: a head, and the values that follow it. */
+/** Groups TLC's printed lines into records, each with a heading and the values that follow it. */
 export function records(prints: readonly string[]): { head: string; values: string[] }[] {
   const found: { head: string; values: string[] }[] = [];
   for (const line of prints) {
@@ -83,13 +86,15 @@ function readArguments(spec: SpecBehaviour, prints: readonly string[]): Argument
   return { instances: found.all, constants, modelValues: found.modelValues };
 }
 
-/** Finds what constants are under the cfg, as TLA+ text; undefined: TLC has to be asked. */
+/** Evaluates constants under the cfg, as TLA+ text. Returns undefined if TLC is needed for that. */
 export type ConstantsBy = (
   o: AskOptions,
   names: readonly string[],
 ) => Promise<ReadonlyMap<string, string> | undefined>;
 
-/** A run that fails (an ASSUME of the spec, say) is handed back as it is. */
+/**
+ * The arguments, or TLC's unchanged result if its run failed, for example on an ASSUME of the spec.
+ */
 type Evaluated = { readonly run: ArgumentRun } | { readonly run?: undefined; tlc: TlcResult };
 
 export async function evaluateArguments(
@@ -114,7 +119,7 @@ async function foundArguments(
   return values && plainArguments(spec, o.cfg, instancesMax, values);
 }
 
-/** One start of Java. */
+/** Evaluates the arguments with TLC, which starts one JVM. */
 export async function argumentsByTlc(spec: SpecBehaviour, o: AskOptions): Promise<Evaluated> {
   const tlc = await askTlc({ definitions: definitionsFor(spec) }, ownBehaviours, o);
   if (tlc.verdict !== 'ok') return { tlc };
@@ -133,7 +138,7 @@ export async function argumentsByTlc(spec: SpecBehaviour, o: AskOptions): Promis
 
 function refuseNone({ instances }: ArgumentRun, { next }: SpecBehaviour): void {
   if (instances.length > 0) return;
-  const message = `every action of ${next} ranges over an empty set: nothing can ever happen`;
+  const message = `every action of ${next} ranges over an empty set, so no step is possible`;
   throw new SpecError(
     'no-actions',
     message,
@@ -141,13 +146,14 @@ function refuseNone({ instances }: ArgumentRun, { next }: SpecBehaviour): void {
   );
 }
 
-// The arguments of actions without a run of TLC, where the cfg says them: quantifiers of Next that range over constants
-// with values of their own. Invariants: it answers as TLC would, or not at all.
+// The rest of this file enumerates arguments without TLC. That is possible if the quantifiers of
+// Next range over constants with known literal values. Invariant: the result is either the same as
+// TLC's or undefined.
 
-/** By name: the value as TLA+ text. */
+/** Values as TLA+ text, keyed by name. */
 type Values = ReadonlyMap<string, string>;
 
-/** Found out by trying: TLC has to be asked. */
+/** Thrown when an expression turns out to need TLC. */
 class NotPlain extends Error {}
 
 export function plainArguments(
@@ -184,7 +190,8 @@ function constantsOf(spec: SpecBehaviour, cfg: Cfg, table: ValueTable): Values {
   const found = new Map<string, string>();
   for (const { name, at, kind, value, module } of cfg.constants) {
     if (at !== undefined || module !== undefined) throw new NotPlain();
-    // In a cfg a name is a model value; in the spec it is whatever it stands for there.
+    // A name in a cfg value is a model value, whereas a name in a definition of the spec must be
+    // resolved.
     const id =
       kind === '=' ? table.parse(value) : valueOf(spec.definitions[name] ?? '', new Map(), table);
     found.set(name, table.format(id));
@@ -194,14 +201,14 @@ function constantsOf(spec: SpecBehaviour, cfg: Cfg, table: ValueTable): Values {
 
 interface Bound {
   readonly name: string;
-  /** What it ranges over, as TLA+ text. */
+  /** The set that the name ranges over, as TLA+ text. */
   readonly set: string;
 }
 
 function boundBy({ binders }: Disjunct): Bound[] {
   return binders.flatMap(({ names, text }) => {
     const start = `${names.join(', ')} \\in `;
-    // `<<a, b>> \in Pairs`
+    // A tuple binder, such as `<<a, b>> \in Pairs`, needs TLC.
     if (!text.startsWith(start)) throw new NotPlain();
     return names.map((name) => ({ name, set: text.slice(start.length) }));
   });
@@ -224,7 +231,10 @@ function* combinations(
   }
 }
 
-/** Of text that is a value once its names are replaced; anything else is no value, or names what is not known here. */
+/**
+ * Substitutes the known names and parses the text as a literal value. Throws if a name is unknown
+ * or the result is not a literal.
+ */
 function valueOf(text: string, values: Values, table: ValueTable): ValueId {
   const whole = text.replace(/"(?:[^"\\]|\\.)*"|\w+/g, (word) => {
     if (/^("|\d+$)/.test(word) || ['TRUE', 'FALSE', 'BOOLEAN'].includes(word)) return word;

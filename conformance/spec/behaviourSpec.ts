@@ -1,4 +1,5 @@
-// What a cfg says the behaviours are: the initial predicate, the next-state relation, and the fairness beside them.
+// Extracts the behaviour specification that a cfg selects: the initial predicate, the next-state
+// relation and the fairness conditions.
 
 import type { Cfg, CfgConstant } from './cfg.ts';
 import { bodyInRoot, sourceModule } from './instanceBody.ts';
@@ -8,24 +9,27 @@ import { levelOf, placeOf, spanOf, type Definition, type SpecSyntax } from './sy
 import { type XmlElement } from './xml.ts';
 
 export interface BehaviourSpec {
-  /** As TLA+ text: an operator's name, or what stands in the specification itself. */
+  /** The initial predicate as TLA+ text: an operator's name, or conjuncts of the specification. */
   readonly init: string;
-  /** What it is made of. */
+  /** The expressions that make up the initial predicate. */
   readonly initials: readonly XmlElement[];
-  /** Where it has no name, `inlineNext` is its id and its text stands for the name. */
+  /** If the relation has no name, its id is `inlineNext` and its text serves as its name. */
   readonly next: Definition;
-  /** The subscript of [][Next]_vars, as TLA+ text; absent where the cfg names INIT and NEXT. */
+  /** The subscript of [][Next]_vars, as TLA+ text. Absent if the cfg names INIT and NEXT. */
   readonly subscript?: string;
   /** The other conjuncts of the specification, as TLA+ text. */
   readonly fairness: readonly string[];
-  /** The same conjuncts as expressions. */
+  /** The conjuncts of `fairness` as expressions. */
   readonly further: readonly XmlElement[];
 }
 
-/** The id of a next-state relation that is written into the specification. */
+/** The id of a next-state relation that is written inline in the specification. */
 export const inlineNext = 'inline';
 
-/** Of several [][A]_v, the one with this name is the next-state relation; else the first. */
+/**
+ * If a specification has several [][A]_v conjuncts, the next-state relation is the one with this
+ * name, or else the first.
+ */
 export const isNextName = (name: string): boolean => /(^|!)Next$/.test(name);
 
 const oneForm = 'Write it as Spec == Init /\\ [][Next]_vars /\\ fairness.';
@@ -51,7 +55,7 @@ function conjuncts(syntax: SpecSyntax, cfg: Cfg, expression: XmlElement): XmlEle
   if (operator?.name === '$ConjList' || operator?.name === '\\land') {
     return syntax.operands(expression).flatMap((each) => conjuncts(syntax, cfg, each));
   }
-  // `FairSpec == Spec /\ Fairness`: look into a temporal operator that holds a [][Next]_vars.
+  // Expand a temporal operator that contains a [][Next]_vars, as in `FairSpec == Spec /\ Fairness`.
   const isTemporal = operator?.kind === 'operator' && operator.level === 3 && operator.arity === 0;
   const body = isTemporal ? bodyInRoot(syntax, standIn(syntax, operator, cfg)) : undefined;
   return body && holdsBox(syntax, cfg, body) ? conjuncts(syntax, cfg, body) : [expression];
@@ -160,7 +164,7 @@ export function behaviourSpec(syntax: SpecSyntax, text: TextAt, cfg: Cfg): Behav
   };
 }
 
-/** The cfg's entry for a definition. One without a module takes precedence. */
+/** The cfg's override of a definition. An override without a module takes precedence. */
 function overrideOf(syntax: SpecSyntax, definition: Definition, cfg: Cfg): CfgConstant | undefined {
   const { name } = definition;
   const entries = cfg.constants.filter(
@@ -185,8 +189,8 @@ export function standIn(syntax: SpecSyntax, definition: Definition, cfg: Cfg): D
 
 /**
  * TLC applies `Name <- [Module] Other` where the spec uses Name, but not where a section of the cfg
- * does. For such a definition this returns its body, which a generated module must quote instead of
- * calling it.
+ * does. For such a definition this returns its original body, which a generated module must quote
+ * instead of calling it.
  */
 export function keptBody(
   syntax: SpecSyntax,

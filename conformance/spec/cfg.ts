@@ -1,4 +1,5 @@
-// The one reader and writer of TLC's configuration files; tlc/cfgSections.ts lists their keywords.
+// Parses and formats TLC's configuration files. tlc/cfgSections.ts lists their keywords.
+//
 // Invariant: formatCfg(parseCfg(text)) means the same to TLC as text.
 
 import { basename } from 'node:path';
@@ -10,17 +11,20 @@ import { SpecError } from './specError.ts';
 
 export interface CfgConstant {
   readonly name: string;
-  /** Of an operator: for which arguments, as in `F(0) = 1`. */
+  /** For an operator, the arguments that the entry applies to, such as `(0)` in `F(0) = 1`. */
   readonly at?: string;
-  /** `=` gives a value, `<-` an operator of the spec (perhaps only in one module). */
+  /** `=` assigns a value. `<-` substitutes an operator of the spec, possibly in only one module. */
   readonly kind: '=' | '<-';
   /** The value as written, or the operator's name. */
   readonly value: string;
-  /** `Name <- [Module] Operator`, `Name = [Module] value` */
+  /** The module in `Name <- [Module] Operator` or `Name = [Module] value`. */
   readonly module?: string;
 }
 
-/** `n1 = n1`: the spec need not declare it, since TLC reads n1 in the values of a cfg as this anyway. */
+/**
+ * Whether the entry has the form `n1 = n1`. The spec need not declare such a name, because TLC
+ * reads n1 in a cfg value as a model value anyway.
+ */
 export const isOwnModelValue = ({ name, kind, value }: CfgConstant): boolean =>
   kind === '=' && name === value;
 
@@ -34,17 +38,23 @@ export interface Cfg
     Readonly<Partial<Record<FieldsTaking<'name' | 'words'>, string>>>,
     Readonly<Partial<Record<FieldsTaking<'boolean'>, boolean>>> {
   readonly constants: readonly CfgConstant[];
-  /** Where each word first occurs, if the cfg was read from a file. */
+  /** The location of each token's first occurrence, if the cfg was read from a file. */
   readonly places?: ReadonlyMap<string, TlcLocation>;
 }
 
-/** SYMMETRY and VIEW merge the states of a search, and POSTCONDITION follows one. Stepping needs none. */
+/**
+ * Removes the sections that only affect a search: SYMMETRY and VIEW merge its states, and
+ * POSTCONDITION is evaluated after it. Computing successors needs none of them.
+ */
 export function withoutSearch(cfg: Cfg): Cfg {
   const { symmetry: _symmetry, view: _view, postcondition: _postcondition, ...rest } = cfg;
   return rest;
 }
 
-/** Properties and bounds concern model checking, not which steps are possible. */
+/**
+ * Removes the properties and constraints, which affect model checking but not which steps are
+ * possible.
+ */
 export function withoutChecks(cfg: Cfg): Cfg {
   return { ...cfg, invariants: [], properties: [], constraints: [], actionConstraints: [] };
 }
@@ -78,7 +88,7 @@ class CfgParser {
       const keyword = this.#take();
       const section = sectionOf(keyword.text);
       if (section === undefined)
-        throw this.#bad(`"${keyword.text}" stands where a keyword should`, keyword);
+        throw this.#bad(`"${keyword.text}" appears where a keyword is expected`, keyword);
       const { field, takes } = section;
       if (takes === 'constants') this.#takeConstants();
       else if (takes === 'names' || takes === 'words') this.#takeList(field);
@@ -113,7 +123,7 @@ class CfgParser {
       if (next === undefined || sectionOf(next)) return;
       const token = this.#take();
       if (token.text === ',') continue;
-      if (!names.test(token.text)) throw this.#bad(`"${token.text}" is no name`, token);
+      if (!names.test(token.text)) throw this.#bad(`"${token.text}" is not a valid name`, token);
       list.push(token.text);
     }
   }
@@ -122,7 +132,7 @@ class CfgParser {
     const { text } = this.#take();
     if (this.#fields.has(field)) throw this.#bad(`${keyword.text} is given twice`, keyword);
     if (isBoolean && text !== 'TRUE' && text !== 'FALSE')
-      throw this.#bad(`${keyword.text} is TRUE or FALSE, not "${text}"`, keyword);
+      throw this.#bad(`${keyword.text} must be TRUE or FALSE, not "${text}"`, keyword);
     this.#fields.set(field, isBoolean ? text === 'TRUE' : text);
   }
 
@@ -151,7 +161,7 @@ class CfgParser {
     }
   }
 
-  /** `Instance!Name` and `\o` are several tokens. */
+  /** Parses a name that may consist of several tokens, such as `Instance!Name` or `\o`. */
   #qualified(first: string): string {
     let name = first === '\\' ? first + this.#take().text : first;
     while (this.#peek() === '!') {
@@ -161,7 +171,7 @@ class CfgParser {
     return name;
   }
 
-  /** `[Module]` before what a name stands for there alone. */
+  /** Parses the optional `[Module]` that restricts an override to one module. */
   #module(): string | undefined {
     if (this.#peek() !== '[' || this.#peek(2) !== ']') return undefined;
     this.#take();
@@ -170,7 +180,7 @@ class CfgParser {
     return text;
   }
 
-  /** One value: an atom, or everything up to the closing bracket. */
+  /** Parses one value: an atom, or everything up to the matching closing bracket. */
   #value(): string {
     const pieces: string[] = [];
     let depth = 0;

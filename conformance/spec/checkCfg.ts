@@ -1,6 +1,6 @@
 /**
- * Mistakes in a cfg that TLC reports before it searches. Every command checks for them here, so the
- * same mistake gets the same message. Nothing that TLC accepts is rejected.
+ * Checks a cfg for the mistakes that TLC reports before it searches. Every command uses these
+ * checks, so the same mistake always gets the same message. Nothing that TLC accepts is rejected.
  */
 import { valueNext } from '../sources/pluscal.ts';
 import { sectionList } from '../tlc/cfgSections.ts';
@@ -8,7 +8,10 @@ import { isOwnModelValue, namesIn, type Cfg, type CfgConstant } from './cfg.ts';
 import { SpecError } from './specError.ts';
 import { placeOf, type SpecSyntax } from './syntax.ts';
 
-/** Bindings name the spec; only the name of the cfg says that its model has a module of its own. */
+/**
+ * A binding names only the spec. The cfg's file name is the only sign that the model has its own
+ * root module, so the hint explains that convention.
+ */
 const correctName = (module: string): string =>
   `Correct the name in the cfg; or, where a module that extends ${module} defines it, name the cfg after that module: MC${module}.cfg or MC${module}-small.cfg beside MC${module}.tla.`;
 
@@ -41,7 +44,7 @@ export function checkConstants(cfg: Cfg, syntax: SpecSyntax): void {
     .filter(({ kind }) => kind === 'constant')
     .sort((a, b) => Number(a.id) - Number(b.id));
   const names = declared.map(({ name }) => name);
-  // TLC ignores a value for a name that the spec lacks, but not a replacement for one.
+  // TLC ignores a value (`=`) for a name that the spec lacks, but rejects a replacement (`<-`).
   for (const each of cfg.constants)
     if (each.kind === '<-') checkReplacement(each, names, cfg, syntax);
   const missing = declared.filter(({ name }) => !cfg.constants.some((each) => each.name === name));

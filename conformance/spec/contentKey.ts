@@ -1,5 +1,8 @@
-// What a spec's reading depends on, as one name. What must hold: it covers every .tla file TLC could load, and the jar;
-// asking for it loads nothing that runs TLC, since what is kept under it is mostly there.
+// Computes the cache key for the results of parsing a spec.
+//
+// Invariants:
+// - The key covers the jar and every .tla file that TLC could load.
+// - Computing it loads none of the code that runs TLC, because most lookups are cache hits.
 
 import { access, readdir, readFile, stat } from 'node:fs/promises';
 import { dirname, extname, join, resolve } from 'node:path';
@@ -11,7 +14,7 @@ import { specBytesMax } from '../tlc/stage.ts';
 import type { SpecSource } from './loadSpec.ts';
 import { SpecError } from './specError.ts';
 
-/** Changes with the form of what is cached. */
+/** Change this whenever the format of the cached data changes. */
 const form = 'spec-1';
 
 export async function assertSpecExists(module: string): Promise<void> {
@@ -23,10 +26,16 @@ export async function assertSpecExists(module: string): Promise<void> {
   }
 }
 
-/** Of what reads specs and TLC: what an older version read of them is read again. */
+/**
+ * The hash of the toolkit code that reads specs and TLC's output. It invalidates the entries that
+ * other versions wrote.
+ */
 let readers: string | undefined;
 
-/** A name for all that SANY can read from here: content, not paths or times. */
+/**
+ * A key for everything that SANY can read for this spec. It depends on content, not on paths or
+ * times.
+ */
 export async function contentKey(o: SpecSource): Promise<string> {
   await assertSpecExists(o.module);
   readers ??= hashRooms('tlc', 'spec', 'value', 'graph');
@@ -39,7 +48,7 @@ export async function contentKey(o: SpecSource): Promise<string> {
   for (const folder of [dirname(o.module), ...(o.libraryPaths ?? [])]) {
     const names = (await readdir(resolve(folder))).filter((name) => extname(name) === '.tla');
     for (const name of names.sort()) {
-      // What is never staged decides nothing: a folder of that name, a gigabyte of noise.
+      // Folders and oversized files are never staged, so they cannot affect the result.
       const found = await stat(join(folder, name)).catch(() => undefined);
       if (!found?.isFile() || found.size > specBytesMax) continue;
       parts.push(name, await readFile(join(folder, name), 'utf8'));
@@ -49,7 +58,10 @@ export async function contentKey(o: SpecSource): Promise<string> {
   return cacheKey(parts);
 }
 
-/** What was read of a spec is not kept under the name of what stood there before it was edited. */
+/**
+ * Whether the spec still has this key. Callers check it before they cache a result, in case the
+ * spec was edited in the meantime.
+ */
 export function hasContent(o: SpecSource, key: string): Promise<boolean> {
   return isStillAsync(key, () => contentKey(o));
 }

@@ -1,12 +1,17 @@
-// A counterexample of TLC as a trace, to be written to a file or replayed. What must hold: undefined only where there is
-// no trace, or where it holds a value that is no finite one.
+// Converts a TLC counterexample into a trace that can be written to a file or replayed.
+//
+// Invariant: the result is undefined only if there is no trace or it contains a value that is not
+// finite.
 
 import type { Trace } from '../graph/traces/simulation.ts';
 import type { TlcResult } from '../tlc/result.ts';
 import { ValueTable } from '../value/table.ts';
 import { ValueError } from '../value/valueError.ts';
 
-/** `loop`: the state (from 0) that the behaviour goes back to; its last one where it stutters. */
+/**
+ * `loop` is the zero-based index of the state that the behaviour returns to, or of the last state
+ * if it stutters.
+ */
 type LassoTrace = Trace & { readonly loop?: number };
 
 export function counterexampleTrace(
@@ -22,7 +27,8 @@ export function counterexampleTrace(
       variables.map((name) => values.parse(state[name] ?? '')),
     );
     const labels = steps.slice(1).map(({ action, args }) => {
-      // An action whose arguments are unknown is no label: replay would take it for one without any.
+      // A step with unknown arguments gets no label, because replay would treat it as an action
+      // without arguments.
       if (action === undefined || args === undefined) return undefined;
       return { action, args: args.map((arg) => values.value(values.parse(arg))) };
     });

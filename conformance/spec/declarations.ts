@@ -1,4 +1,5 @@
-// What a spec declares, as SANY reads it: constants, variables, operators, and under a cfg the actions of Next.
+// Reads a spec's declarations with SANY: its constants, variables and operators and, given a cfg,
+// the actions of Next.
 
 import type { TlcLocation } from '../tlc/result.ts';
 import { actionsOf, readNext, type Disjunct, type SpecAction } from './actions.ts';
@@ -27,26 +28,29 @@ interface SpecOperator {
 
 export interface SpecDeclarations {
   readonly module: string;
-  /** All modules of the spec, the standard ones included. */
+  /** All modules of the spec, including the standard modules. */
   readonly modules: readonly string[];
   readonly constants: readonly string[];
-  /** Those that take parameters, and so have no value. */
+  /** The constants that take parameters, and therefore have no value. */
   readonly operatorConstants: readonly string[];
   readonly variables: readonly string[];
   readonly operators: readonly SpecOperator[];
 }
 
-/** The declarations, and under a cfg what its behaviours are made of. Plain data: fit for a cache. */
+/**
+ * The declarations and the parts of the behaviour specification that a cfg selects. It is plain
+ * data, so it can be cached.
+ */
 export interface SpecBehaviour {
   readonly declarations: SpecDeclarations;
   readonly init: string;
   readonly next: string;
   readonly subscript?: string;
   readonly fairness: readonly string[];
-  /** Those that a binding is asked for. */
+  /** The actions that a binding must implement. */
   readonly actions: readonly SpecAction[];
   readonly disjuncts: readonly Disjunct[];
-  /** By constant that the cfg gives an operator for: what that operator says, as TLA+ text. */
+  /** For each constant that the cfg replaces with an operator, the operator's body as TLA+ text. */
   readonly definitions: Readonly<Record<string, string>>;
 }
 
@@ -85,11 +89,14 @@ export async function readSpec(o: SpecSource): Promise<SpecDeclarations> {
 
 export type BehaviourSource = SpecSource & {
   readonly cfg: Cfg;
-  /** What a binding calls its actions, where there is one. */
+  /** The action names that the binding uses, if there is a binding. */
   readonly bound?: readonly string[] | undefined;
 };
 
-/** The spec under a cfg: declarations, and Next taken apart into actions. One start of Java. */
+/**
+ * Reads the declarations and splits the cfg's Next into actions. Starts at most one JVM for a valid
+ * spec.
+ */
 export async function readBehaviour(o: BehaviourSource): Promise<SpecBehaviour> {
   const syntax = await loadSyntax(o);
   return behaviourIn(syntax, o).catch((error: unknown) => {
@@ -97,7 +104,7 @@ export async function readBehaviour(o: BehaviourSource): Promise<SpecBehaviour> 
   });
 }
 
-/** What the disjuncts of a spec under a cfg were read from, in their order. */
+/** The leaves of Next from which the spec's disjuncts were built, in the same order. */
 export function leavesOf(syntax: SpecSyntax, { cfg, bound }: BehaviourSource): readonly Leaf[] {
   const { next } = behaviourSpec(syntax, () => '', cfg);
   return nextLeaves(syntax, standIn(syntax, next, cfg), namesOf(cfg, bound));
@@ -144,24 +151,28 @@ function definitionsBy(
   return found;
 }
 
-/** Refuses a cfg whose graph would not be the spec's. */
+/** Throws if the state graph under this cfg would differ from the spec's. */
 export function checkReplayable(declarations: SpecDeclarations, cfg: Cfg): void {
   const hindrance = againstReplay(declarations, cfg);
   if (hindrance !== undefined) throw hindrance;
 }
 
-/** Quotients, hidden states, constraints over two states: such a graph can be looked at, and no code held to it. */
+/**
+ * Returns the reason why code cannot be replayed against this cfg's graph, if there is one: the
+ * graph is a quotient, hides states, or has a constraint on the next state. Such a graph can still
+ * be inspected.
+ */
 export function againstReplay(declarations: SpecDeclarations, cfg: Cfg): SpecError | undefined {
   for (const [section, name] of [
     ['SYMMETRY', cfg.symmetry],
     ['VIEW', cfg.view],
   ] as const) {
     if (name === undefined) continue;
-    const message = `the cfg has ${section} ${name}: the graph is then a quotient, its states are not the spec's`;
+    const message = `the cfg has ${section} ${name}: the graph is then a quotient, whose states are not the spec's`;
     return new SpecError('quotient', message, `Remove ${section} from a model that is replayed.`);
   }
   if (cfg.constraints.length > 0) {
-    const message = `the cfg has CONSTRAINT ${cfg.constraints.join(', ')}: states beyond it are absent from the graph, and right code looks wrong`;
+    const message = `the cfg has CONSTRAINT ${cfg.constraints.join(', ')}: states beyond it are absent from the graph, so correct code would appear wrong`;
     const next = 'Bound by constant sets, or by an ACTION_CONSTRAINT over the unprimed state.';
     return new SpecError('hidden-states', message, next);
   }
@@ -169,8 +180,8 @@ export function againstReplay(declarations: SpecDeclarations, cfg: Cfg): SpecErr
   for (const name of cfg.actionConstraints) {
     const operator = operators.get(name);
     if (!operator || operator.level < 2) continue;
-    const message = `ACTION_CONSTRAINT ${name} looks at the primed state: steps beyond it are absent from the graph, and right code looks wrong`;
-    const next = 'Let it speak of the unprimed state only.';
+    const message = `ACTION_CONSTRAINT ${name} refers to the primed state: steps beyond it are absent from the graph, so correct code would appear wrong`;
+    const next = 'Make it refer only to the unprimed state.';
     return new SpecError('primed-constraint', message, next, operator.location);
   }
   return undefined;

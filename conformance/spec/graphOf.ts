@@ -1,5 +1,8 @@
-// From a spec and a cfg to its state graph: one TLC run that checks the model and streams its graph into the reader.
-// What must hold: a graph is handed out only if TLC finished without a violation and the graph is complete.
+// Builds the state graph of a spec and a cfg, with one TLC run that checks the model and streams
+// its graph into the reader.
+//
+// Invariant: a graph is returned only if TLC finished without a violation and the graph is
+// complete.
 
 import { readDot } from '../graph/readDot.ts';
 import { assertComplete, type EdgeLabel, type StateGraph } from '../graph/graph.ts';
@@ -29,21 +32,27 @@ import {
 import { wrap, type Wrapper } from './wrap.ts';
 
 export type GraphOptions = Omit<TlcOptions, 'dump' | 'mode' | 'root'> & {
-  /** Where what was read of the spec is kept between runs; nowhere if not given. */
+  /** Caches the parsed spec between runs. Default: no caching. */
   readonly cache?: Cache;
-  /** What a binding calls its actions, where there is one. */
+  /** The action names that the binding uses, if there is a binding. */
   readonly bound?: readonly string[] | undefined;
-  /** Spares a start of Java where the cfg alone does not say what actions range over. */
+  /**
+   * Evaluates constants without TLC. This saves a JVM start if the cfg alone does not give the
+   * domains of the actions.
+   */
   readonly constantsBy?: ConstantsBy;
-  /** No other run of TLC follows: what it says of ASSUMEs, and warns of, is wanted of this one. */
+  /** Set if no other TLC run follows, so that this run must report failed ASSUMEs and warnings. */
   readonly isOnlyRun?: boolean;
-  /** A model that never takes a step has a graph too. */
+  /** Accepts a graph without edges, from a model that never takes a step. */
   readonly mayStandStill?: boolean;
-  /** The actions and arguments of the unchanged spec, which spare a mutant two starts of Java. */
+  /** The actions and arguments of the original spec. Reusing them saves a mutant two JVM starts. */
   readonly prepared?: PreparedModel;
 };
 
-/** A spec under a cfg, ready to be run with named arguments. */
+/**
+ * A spec and a cfg with the arguments of the actions evaluated, ready for a run that labels its
+ * steps.
+ */
 export interface PreparedModel {
   readonly cfg: Cfg;
   readonly spec: SpecBehaviour;
@@ -53,11 +62,13 @@ export interface PreparedModel {
 export interface ModelFacts {
   readonly variables: readonly string[];
   readonly actions: readonly SpecAction[];
-  /** By action: the parameters' names, in the order of an edge's args. */
+  /** The parameter names of each action, in the order of an edge's args. */
   readonly parameterNames: Readonly<Record<string, readonly string[]>>;
-  /** By constant: its value as TLA+ text. */
+  /** The value of each constant, as TLA+ text. */
   readonly constants: Readonly<Record<string, string>>;
-  /** The cfg has an ACTION_CONSTRAINT: nodes without edges stand beyond its bound. */
+  /**
+   * Whether the cfg has an ACTION_CONSTRAINT. If so, a node without edges lies beyond that bound.
+   */
   readonly boundedLeaves: boolean;
 }
 
@@ -69,7 +80,7 @@ export interface GraphResult extends Partial<ModelFacts> {
 
 export interface SimulationResult extends Partial<ModelFacts> {
   readonly tlc: TlcResult;
-  /** The behaviours, each step with its action and arguments; they share one table of values. */
+  /** The behaviours, with the action and arguments of each step. They share one value table. */
   readonly traces: readonly Trace[];
 }
 
@@ -84,7 +95,10 @@ function factsOf(model: PreparedModel): ModelFacts {
   };
 }
 
-/** Reads the spec and evaluates the arguments: one or two short starts of Java, or none where the cache has them. */
+/**
+ * Reads the spec and evaluates the arguments. This takes one or two short JVM runs, or none on a
+ * cache hit.
+ */
 export async function prepareModel(
   o: Pick<
     GraphOptions,
@@ -124,7 +138,10 @@ export async function prepareModel(
   return { model };
 }
 
-/** Steps of a counterexample under the spec's own names, with their arguments. */
+/**
+ * Replaces the generated labels in a counterexample with the spec's action names and their
+ * arguments.
+ */
 function named(tlc: TlcResult, wrapper: Wrapper, actions: readonly SpecAction[]): TlcResult {
   if (!tlc.trace) return tlc;
   const places = new Map(actions.map(({ name, location }) => [name, location]));
@@ -150,7 +167,9 @@ export async function stateGraph(o: GraphOptions): Promise<GraphResult> {
   return graphOfModel(model, o);
 }
 
-/** Without the steps that no binding is asked for: they change nothing. */
+/**
+ * Removes the edges of actions that the binding need not implement. They do not change the state.
+ */
 function ofActions(graph: StateGraph, { actions }: SpecBehaviour): StateGraph {
   const names = new Set(actions.map(({ name }) => name));
   return graph.labels.every(({ action }) => names.has(action))
@@ -158,7 +177,10 @@ function ofActions(graph: StateGraph, { actions }: SpecBehaviour): StateGraph {
     : withoutActions(graph, (action) => !names.has(action));
 }
 
-/** Labels that no edge has are there too: replay must see that the code, too, never does them. */
+/**
+ * Adds the labels that occur on no edge, so that replay checks that the code never enables them
+ * either.
+ */
 function withAllLabels(graph: StateGraph, { labels }: Wrapper): StateGraph {
   const { values } = graph;
   const key = ({ action, args }: EdgeLabel): string =>
@@ -168,7 +190,10 @@ function withAllLabels(graph: StateGraph, { labels }: Wrapper): StateGraph {
   return { ...graph, labels: [...graph.labels, ...unseen] };
 }
 
-/** TLC counts, but does not dump, what a constraint cuts. */
+/**
+ * Whether the cfg has a constraint. TLC counts the states that a constraint excludes, but does not
+ * dump them.
+ */
 export const isCut = ({ constraints, actionConstraints }: Cfg): boolean =>
   constraints.length + actionConstraints.length > 0;
 
@@ -196,7 +221,10 @@ export async function graphOfModel(model: PreparedModel, o: GraphOptions): Promi
   return { ...facts, graph: ofActions(withAllLabels(graph, wrapper), model.spec), tlc };
 }
 
-/** Once a behaviour rests it goes on resting. */
+/**
+ * Truncates a trace after the state at index `step`, unless that is negative. Once a behaviour has
+ * terminated, it only stutters.
+ */
 function upTo(trace: Trace, step: number): Trace {
   if (step < 0) return trace;
   const states = trace.states.slice(0, (step + 1) * trace.variables.length);
@@ -222,7 +250,7 @@ export async function simulate(
     variables: model.spec.declarations.variables,
     actionVariable: wrapper.stepVariable,
   });
-  // The last file of a run that failed may be cut short; what TLC found stands in its result.
+  // The last trace file of a failed run may be truncated. TLC's result has the counterexample.
   const read = tlc.verdict === 'ok' ? tlc.traceFiles.map(({ bytes }) => reader.read(bytes)) : [];
   const names = new Set(model.spec.actions.map(({ name }) => name));
   const traces = read.map((trace) =>

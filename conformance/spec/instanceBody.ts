@@ -1,15 +1,15 @@
-// Rewrites the body of a definition that an INSTANCE imports in the terms of the root module:
-// substitutions are applied, and `Op` becomes `I!Op`. It can then be split into actions or conjuncts
-// and quoted in a generated module, like a definition that EXTENDS imports.
+// Rewrites the body of a definition that an INSTANCE imports in terms of the root module:
+// substitutions are applied, and `Op` becomes `I!Op`. The body can then be split into actions or
+// conjuncts and quoted in a generated module, like a definition that EXTENDS imports.
 
 import { callOf, joined, node, rewritten, spliced } from './rewritten.ts';
 import { spanOf, type Definition, type Span, type SpecSyntax } from './syntax.ts';
 import { child, childText, type XmlElement } from './xml.ts';
 
-/** The root module has no way to write the expression. */
+/** Thrown if the expression cannot be written in the root module. */
 class NotExpressible extends Error {}
 
-/** The substitutions around a definition, outermost first, then its own body. */
+/** The substitutions around a definition, outermost first, followed by its own body. */
 function layersOf({ instance, body }: Definition): readonly XmlElement[] {
   const layers: XmlElement[] = [];
   for (let layer = instance ?? body; layer !== undefined;) {
@@ -36,7 +36,7 @@ const formulaForms: Readonly<Record<string, readonly [string, string, string]>> 
 };
 
 class Rewriter {
-  /** The visible operators, by where their substitutions and their body are written. */
+  /** The visible operators, keyed by the locations of their substitutions and their body. */
   readonly #visible = new Map<string, Definition>();
 
   constructor(private readonly syntax: SpecSyntax) {
@@ -48,8 +48,8 @@ class Rewriter {
   }
 
   /**
-   * For a temporal formula. A part that cannot be rewritten is named by its position, as in `I!Spec!2`,
-   * so that the formula can still be split.
+   * Rewrites a temporal formula. A part that cannot be rewritten is named by its position, as in
+   * `I!Spec!2`, so that the formula can still be split.
    */
   formula(element: XmlElement, around: readonly XmlElement[], position: string): XmlElement {
     try {
@@ -86,7 +86,7 @@ class Rewriter {
     if (containers.has(name)) return this.#children(element, around);
     const bound =
       name === 'FormalParamNodeRef' ? this.syntax.definition(childText(element, 'UID')) : undefined;
-    // TLA+ has no shadowing.
+    // TLA+ has no shadowing, so a bound name must not clash with a name of the root module.
     if (bound !== undefined && this.syntax.named(bound.name)) throw new NotExpressible();
     if (['LetInNode', 'OpArgNode', 'SubstInNode', 'LabelNode'].includes(name))
       throw new NotExpressible();
@@ -113,10 +113,10 @@ class Rewriter {
       if (operator.arity === 0) return rewritten(copy, span, [operator.name]);
     }
     if (operator.kind === 'operator') return this.#call(operator, copy, around);
-    // The ENABLED of a substituted action is not the substituted ENABLED.
+    // ENABLED does not commute with substitution.
     if (operator.name === 'ENABLED') throw new NotExpressible();
     const junction = junctions[operator.name];
-    // Infix, because rewriting shifts the columns that bulleted lists depend on.
+    // Use the infix form, because rewriting shifts the columns that bulleted lists depend on.
     if (junction !== undefined)
       return rewritten(copy, span, ['((', ...joined(syntax.operands(copy), junction), '))']);
     return this.#inPlace(copy);
@@ -166,7 +166,10 @@ export function sourceModule(definition: Definition): string {
   return (body ? spanOf(body) : definition.span).module;
 }
 
-/** The body as the root module would write it. Where it cannot, the body as SANY exports it. */
+/**
+ * The body as it would be written in the root module. If that is impossible, the body as SANY
+ * exports it.
+ */
 export function bodyInRoot(syntax: SpecSyntax, definition: Definition): XmlElement | undefined {
   if (!isInstanced(definition)) return definition.body;
   const known = bodies.get(definition);
@@ -183,7 +186,7 @@ export function bodyInRoot(syntax: SpecSyntax, definition: Definition): XmlEleme
       : rewriter.rewrite(own, around);
   } catch (error) {
     if (!(error instanceof NotExpressible)) throw error;
-    // Under a name, even an INSTANCE that substitutes nothing hides its operators.
+    // A named INSTANCE hides its operators even if it substitutes nothing.
     body = definition.name.includes('!') ? layers[0]! : definition.body!;
   }
   bodies.set(definition, body);

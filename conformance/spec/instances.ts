@@ -1,15 +1,17 @@
-// The actions of a model under their constant arguments, as they are found. What must hold: each stands here once, with all
-// that the disjuncts of its name do.
+// Collects action instances: the actions of a model applied to their constant arguments.
+//
+// Invariant: each instance is listed once, and covers every disjunct of Next with that action and
+// those arguments.
 
 import type { ValueId, ValueTable } from '../value/table.ts';
 import { isModelValue, type TlaValue } from '../value/value.ts';
 import { called, type Disjunct } from './actions.ts';
 
-/** One action under one combination of arguments, as TLA+ text. */
+/** One action with one combination of arguments, as TLA+ text. */
 export interface ActionInstance {
   readonly action: string;
   readonly args: readonly string[];
-  /** What it does: one call for each disjunct that it stands in. */
+  /** One call for each disjunct in which the instance occurs. The instance is their disjunction. */
   readonly calls: readonly string[];
 }
 
@@ -37,13 +39,13 @@ export class Instances {
     return [...this.#found.values()];
   }
 
-  /** Those that the arguments name. */
+  /** The model values that occur in the arguments. */
   get modelValues(): readonly string[] {
     return [...this.#modelValues].sort();
   }
 }
 
-/** The names of all model values inside a value. */
+/** Adds the names of all model values inside `value` to `into`. */
 export function modelValuesOf(value: TlaValue, into: Set<string>): void {
   if (isModelValue(value)) into.add(value.name);
   else if (Array.isArray(value) || value instanceof Set) {

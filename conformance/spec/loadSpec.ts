@@ -1,5 +1,8 @@
-// Parses a spec with SANY, once per content: all cfgs of a module and all commands share the result.
-// Invariant: a spec that SANY rejects throws a SpecError with SANY's message and, if it gives one, the location.
+// Parses a spec with SANY. The result is cached by content, so all cfgs of a module and all
+// commands share it.
+//
+// Invariant: if SANY rejects the spec, a SpecError is thrown with SANY's message and any location
+// that it gives.
 
 import { basename } from 'node:path';
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
@@ -28,7 +31,7 @@ export interface SpecSource {
 
 const mend = 'Correct the spec; `bisim check` shows the same message.';
 
-/** SANY's own messages, some of which the exporter omits. */
+/** Runs SANY directly to get its error messages, some of which the XML exporter omits. */
 async function explain(
   stage: Stage,
   o: SpecSource,
@@ -39,7 +42,7 @@ async function explain(
   const messages = new SanyMessages();
   for (const line of stdout.split(/\r?\n/)) messages.line(line);
   const problem = messages.problem();
-  const words = problem?.message ?? `SANY refuses the spec: ${exported.trim().slice(0, 2_000)}`;
+  const words = problem?.message ?? `SANY rejects the spec: ${exported.trim().slice(0, 2_000)}`;
   return new SpecError(
     'parse',
     words,
@@ -57,12 +60,12 @@ export async function exportXml(o: SpecSource): Promise<string> {
   const stage = await makeStage(o, jar);
   try {
     const name = basename(o.module, '.tla');
-    // -o: offline, without checking the XML against its schema. -I: where modules are looked for.
+    // -o: offline, without validating the XML against its schema. -I: the module search path.
     const run = await runJavaTool(stage, ['tla2sany.xml.XMLExporter', '-I', '.', '-o', name], o);
     const start = run.stdout.indexOf('<?xml');
     if (run.end === 'aborted')
       throw new SpecError('parse', 'reading the spec was interrupted', 'Run again.');
-    // The exporter continues after semantic errors, with levels that mean nothing (measured).
+    // The exporter was observed to continue after semantic errors, with meaningless levels.
     const refused = /^\*\*\* (Errors|Abort messages): /m.test(run.stderr);
     if (run.exitCode !== 0 || start < 0 || refused) throw await explain(stage, o, name, run.stderr);
     return run.stdout.slice(start);
@@ -75,8 +78,8 @@ const syntaxesMax = 8;
 const syntaxes = new Map<string, Promise<SpecSyntax>>();
 
 /**
- * The spec as SANY sees it. A refused spec is read again the next time. `content` saves a second
- * `contentKey` for a caller that has one.
+ * Returns the spec's syntax tree. Failures are not cached. A caller that already has the
+ * `contentKey` can pass it as the second argument.
  */
 export async function loadSyntax(o: SpecSource, content?: string): Promise<SpecSyntax> {
   const key = content ?? (await contentKey(o));
@@ -91,7 +94,10 @@ export async function loadSyntax(o: SpecSource, content?: string): Promise<SpecS
   return syntax;
 }
 
-/** A start of Java is most of what reading a spec costs. */
+/**
+ * Reads SANY's export through the disk cache, because starting a JVM is most of the cost of
+ * parsing.
+ */
 async function exported(o: SpecSource, key: string): Promise<SpecSyntax> {
   const cache = new Cache({ warn: () => undefined });
   const name = cacheKey([key, 'xml']);
@@ -104,15 +110,18 @@ async function exported(o: SpecSource, key: string): Promise<SpecSyntax> {
   return syntax;
 }
 
-/** A `SpecError`, so that callers that can work without the syntax, such as a counterexample, continue. */
+/**
+ * Parses SANY's export. Malformed XML throws a `SpecError`, so that callers that can work without
+ * the syntax, such as the display of a counterexample, continue.
+ */
 export function readExport(xml: string): SpecSyntax {
   try {
     return new SpecSyntax(parseXml(xml));
   } catch (error) {
     if (!(error instanceof XmlError)) throw error;
-    const message = `what SANY exports of the spec cannot be read: ${error.message}`;
+    const message = `the XML that SANY exported for the spec cannot be read: ${error.message}`;
     const next =
-      'Leave out --jar and TLA2TOOLS_JAR: the TLC that `bisim fetch` gets is one that is tested.';
+      'Leave out --jar and TLA2TOOLS_JAR: `bisim fetch` downloads a tested version of TLC.';
     throw new SpecError('parse', message, next, undefined, error);
   }
 }

@@ -1,6 +1,9 @@
-// Which messages each step of a counterexample read and left where they lie, as in specs whose messages stay in flight for
-// ever. TLC is asked, in one short run: would the same step be possible without this message? What must hold: a message is
-// named only where the step needs it; whatever cannot be asked leaves the trace as it was.
+// Finds the messages that each step of a counterexample reads without consuming them, as in specs
+// that never remove a message from the network. One short TLC run checks, for each message, whether
+// the same step is possible without it.
+//
+// Invariants: a message is reported only if the step needs it. If TLC cannot answer a question, the
+// step is left unchanged.
 
 import type { TlcTraceStep } from '../tlc/result.ts';
 import { messagesIn, withoutMessage } from '../value/message.ts';
@@ -11,23 +14,29 @@ import type { SpecBehaviour } from './declarations.ts';
 import { askAboutStates, position, readStates, tell } from './stepNames.ts';
 import type { AskOptions } from './tlcQuery.ts';
 
-/** Of a long counterexample the last steps are asked about. */
+/** In a long counterexample, only the last steps are examined. */
 const questionsMax = 300;
 
-/** A step of the trace, by the state it leads to, as it would be without a message. */
+/**
+ * Asks whether a step is possible without a message. `at` is the index of the state that it leads
+ * to.
+ */
 interface Question {
   readonly at: number;
-  /** Absent: the step as it was, which must be possible or nothing can be told of it. */
+  /**
+   * Absent for the control question about the unmodified step. Unless that step is possible, the
+   * other answers about it are ignored.
+   */
   readonly without?: {
     readonly message: string;
-    /** The place of the variable, and its value on both sides. */
+    /** The one-based index of the variable, followed by its values before and after the step. */
     readonly variable: number;
     readonly before: string;
     readonly after: string;
   };
 }
 
-/** The same steps with `reads` where they need messages that they leave. */
+/** Returns the trace with `reads` set on the steps that need messages which they do not consume. */
 export async function messagesRead(
   trace: readonly TlcTraceStep[],
   spec: SpecBehaviour,
@@ -68,7 +77,10 @@ function questionsOf(trace: readonly TlcTraceStep[], variables: readonly string[
   return found;
 }
 
-/** The messages that lie there before and after, and what the variable is without each. */
+/**
+ * The messages that a variable holds both before and after a step, each with the variable's two
+ * values without that message.
+ */
 function left(
   table: ValueTable,
   texts: readonly [string, string],
@@ -132,7 +144,10 @@ function initAndNext(
   ];
 }
 
-/** Rows of questions that TLC came through, and those whose step is possible as it was named. */
+/**
+ * The indexes of the questions that TLC evaluated, and of those whose step is possible with the
+ * original action and arguments.
+ */
 function answersOf(
   prints: readonly string[],
   trace: readonly TlcTraceStep[],

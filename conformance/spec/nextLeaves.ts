@@ -1,6 +1,9 @@
-// Takes a next-state relation apart, down to the actions by which people know its steps. What must hold: together the
-// leaves are the relation; an operator that only groups named actions (`worker(self) == get(self) \/ put(self)`, as
-// PlusCal writes its processes) is looked into, any other is an action itself.
+// Splits a next-state relation into leaves, which are the actions that users know its steps by.
+//
+// Invariants:
+// - The disjunction of the leaves is the relation.
+// - An operator that only groups named actions is expanded, such as a PlusCal process `worker(self)
+//   == get(self) \/ put(self)`. Any other operator is an action itself.
 
 import { inlineNext } from './behaviourSpec.ts';
 import { bodyInRoot, isInstanced } from './instanceBody.ts';
@@ -8,12 +11,12 @@ import { callOf } from './rewritten.ts';
 import { levelOf, type Definition, type SpecSyntax } from './syntax.ts';
 import type { XmlElement } from './xml.ts';
 
-/** What stands around a leaf, outermost first. */
+/** One level of context around a leaf. A path lists these outermost first. */
 export type Passed =
   | { readonly kind: 'exists'; readonly expression: XmlElement }
-  /** An operator was looked into: its parameters stand for the operands of `expression`. */
+  /** An expanded operator. Its parameters are bound to the operands of `expression`. */
   | { readonly kind: 'call'; readonly expression: XmlElement; readonly operator: Definition }
-  /** Conjuncts that hold beside the leaf, before and after it. */
+  /** The sibling conjuncts before and after the leaf. */
   | {
       readonly kind: 'beside';
       readonly before: readonly XmlElement[];
@@ -22,15 +25,18 @@ export type Passed =
 
 export interface Leaf {
   readonly expression: XmlElement;
-  /** The action that `expression` applies; absent where the disjunct has no name of its own. */
+  /** The action that `expression` applies. Absent if the disjunct is unnamed. */
   readonly operator?: Definition;
   readonly path: readonly Passed[];
 }
 
 export interface Names {
-  /** What the cfg puts something else in the place of: its body says nothing. */
+  /** The operators that the cfg overrides, whose bodies therefore do not apply. */
   readonly replaced: ReadonlySet<string>;
-  /** What a binding calls its actions: an operator among them stays whole, unless its parts are there too. */
+  /**
+   * The action names that the binding uses. Such an operator is not expanded, unless the binding
+   * also names one of its parts.
+   */
   readonly bound: ReadonlySet<string>;
 }
 
@@ -58,7 +64,7 @@ class Walk {
     private readonly names: Names,
   ) {}
 
-  /** In the relation itself: whatever has no name is a leaf as well. */
+  /** Splits an expression of the relation itself, where an unnamed disjunct is also a leaf. */
   all(expression: XmlElement, path: readonly Passed[]): readonly Leaf[] {
     const { syntax } = this;
     const operator = syntax.operator(expression);
@@ -74,7 +80,10 @@ class Walk {
     return this.group(expression, operator, path) ?? [{ expression, operator, path }];
   }
 
-  /** `(Send \/ Receive) /\ log' = ...`: what stands beside the one part that names actions belongs to each of them. */
+  /**
+   * Splits a conjunction such as `(Send \/ Receive) /\ log' = ...`. If exactly one conjunct names
+   * actions, the other conjuncts apply to each of those actions.
+   */
   private besides(expression: XmlElement, path: readonly Passed[]): readonly Leaf[] {
     const parts = this.syntax.operands(expression);
     const named = parts.filter((each) => this.isNamed(each));
@@ -92,7 +101,7 @@ class Walk {
     return through && this.syntax.operands(expression).every((each) => this.isNamed(each));
   }
 
-  /** The actions that an operator groups; undefined where it is one itself. */
+  /** The actions that an operator groups, or undefined if the operator is an action itself. */
   private group(
     application: XmlElement,
     operator: Definition,
@@ -108,13 +117,16 @@ class Walk {
     return staysWhole(operator, inner, this.names) ? undefined : inner;
   }
 
-  /** Named actions alone, over sets that do not depend on the state: undefined for anything else. */
+  /**
+   * Splits an expression that consists only of named actions, quantified over constant sets.
+   * Returns undefined for anything else.
+   */
   private named(expression: XmlElement, path: readonly Passed[]): readonly Leaf[] | undefined {
     const { syntax } = this;
     const operator = syntax.operator(expression);
     if (operator?.kind === 'operator') {
       if (operator.level !== 2) return undefined;
-      // No other module can call what is LOCAL.
+      // A generated module cannot call a LOCAL operator.
       const leaf = operator.isLocal ? undefined : [{ expression, operator, path }];
       return this.group(expression, operator, path) ?? leaf;
     }
@@ -137,7 +149,10 @@ class Walk {
     return found;
   }
 
-  /** May the parameters be written as names beside those of the quantifiers around? TLA+ has no name twice. */
+  /**
+   * Whether the operator's parameters can be bound inside the enclosing quantifiers. TLA+ does not
+   * allow shadowing.
+   */
   private canEnter(
     application: XmlElement,
     operator: Definition,
@@ -163,5 +178,5 @@ class Walk {
   }
 }
 
-/** `Lift!Open` of an INSTANCE is known as Open. */
+/** The leaf's action name without any INSTANCE prefix: `Lift!Open` becomes `Open`. */
 export const nameOf = ({ operator }: Leaf): string => operator?.name.split('!').at(-1) ?? '';

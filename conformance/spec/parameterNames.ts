@@ -1,4 +1,7 @@
-/** The names of each action's parameters, in the spec's order. Its keys are all actions of the spec. */
+/**
+ * The names of each action's parameters, in the spec's order. Every action of the spec has an
+ * entry.
+ */
 export type ParameterNames = Readonly<Record<string, readonly string[]>>;
 
 /** Appends the names of the arguments that each action picks with `\E`. */

@@ -1,5 +1,6 @@
-// The actions that an event may name. Replay needs one partition of Next with constant arguments;
-// a recording may also name a group or a nested handler, and give arguments that depend on the state.
+// The actions that a recorded event may name. Replay needs a single partition of Next with constant
+// arguments, whereas a recording may also name a group of actions or a nested handler, and may give
+// arguments that depend on the state.
 
 import { behaviourSpec, inlineNext, standIn } from './behaviourSpec.ts';
 import { leavesOf, type BehaviourSource, type SpecBehaviour } from './declarations.ts';
@@ -8,7 +9,9 @@ import { RouteFinder, shortName, type ArgumentLayer, type Route } from './routes
 import { levelOf, type SpecSyntax } from './syntax.ts';
 
 export interface RecordableAction {
-  /** From 1. The actions of `SpecBehaviour` come first, with their constant parameters first. */
+  /**
+   * One-based. The actions of `SpecBehaviour` come first, and their constant parameters come first.
+   */
   readonly number: number;
   readonly name: string;
   readonly params: readonly string[];
@@ -63,7 +66,10 @@ export class RecordableActions {
     return this.#byName.get(name);
   }
 
-  /** The action with the names that it binds itself, like `m` in `Receive == \E m \in msgs : …`, as parameters. */
+  /**
+   * Extends the action's parameters with the names that it binds itself, such as `m` in `Receive ==
+   * \E m \in msgs : …`.
+   */
   withBoundNames(action: RecordableAction): RecordableAction {
     let extended = this.#withBoundNames.get(action);
     if (extended === undefined) {
@@ -78,7 +84,10 @@ export class RecordableActions {
     return extended;
   }
 
-  /** The actions to show to a user whose recordings use these names: other groups are replaced by their members. */
+  /**
+   * The actions to show to a user whose recordings use these names. A group that is not recorded is
+   * replaced by its members.
+   */
   listed(recorded: ReadonlySet<string>): RecordableAction[] {
     const expand = (name: string, route: Route): string[] => {
       if (recorded.has(name)) return [name];
@@ -101,7 +110,7 @@ export class RecordableActions {
     return action === undefined ? '' : shortName(action);
   }
 
-  /** The actions among which an operator chooses; none if it has effects of its own. */
+  /** The actions among which an operator chooses. Empty if the operator has effects of its own. */
   #alternatives(group: Route): readonly Route[] {
     const finder = this.#finder;
     const ends = (route: Route): readonly Route[] => {

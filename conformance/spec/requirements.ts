@@ -1,5 +1,5 @@
-// What a finite run must satisfy besides Init and Next: the further safety conjuncts of the
-// specification, and the cfg's invariants and action properties.
+// Collects the requirements that a finite run must satisfy besides Init and Next: the other safety
+// conjuncts of the specification, and the cfg's invariants and action properties.
 
 import { behaviourSpec, keptBody, standIn } from './behaviourSpec.ts';
 import type { Cfg } from './cfg.ts';
@@ -10,7 +10,7 @@ import { levelOf, spanOf, type Span, type SpecSyntax } from './syntax.ts';
 import { child, type XmlElement } from './xml.ts';
 
 export interface Requirement {
-  /** The cfg's name for the formula that it is part of. */
+  /** The name, in the cfg, of the formula that contains this requirement. */
   readonly name: string;
   readonly source: 'specification' | 'invariant' | 'property';
   /** Whether it applies to the first state, to every state or to every step. */
@@ -23,7 +23,10 @@ export interface Requirement {
 /** A conjunct that may restrict finite runs, in a form that cannot be evaluated step by step. */
 export interface Unsupported extends Pick<Requirement, 'name' | 'source'> {
   readonly span: Span;
-  /** False for a general temporal property, such as `[](P => []Q)`: a run is accepted without it. */
+  /**
+   * Whether a run can only be accepted after checking this conjunct. False for a general temporal
+   * property, such as `[](P => []Q)`, which is skipped.
+   */
   readonly isEssential: boolean;
 }
 
@@ -78,7 +81,10 @@ class Reader implements Requirements {
     else for (const part of parts) this.add(origin, part);
   }
 
-  /** The F of `\A x \in S : F`, `LET ... IN F` and `constant => F`, each of which commutes with []. */
+  /**
+   * Returns the F of `\A x \in S : F`, `LET ... IN F` or `constant => F`. Each of these forms
+   * commutes with [].
+   */
   #scoped(expression: XmlElement): XmlElement | undefined {
     if (expression.name === 'LetInNode') return child(expression, 'body')?.children[0];
     const name = this.syntax.operator(expression)?.name;
@@ -94,7 +100,10 @@ class Reader implements Requirements {
     this.required.push(...this.required.splice(before).map(wrap));
   }
 
-  /** `Safe(n)`: each part of the operator's body becomes an operator with the same parameters. */
+  /**
+   * Adds a call such as `Safe(n)`. Each part of the operator's body becomes an operator with the
+   * same parameters.
+   */
   #addCall(origin: Origin, call: XmlElement): boolean {
     const { syntax, cfg } = this;
     const called = syntax.operator(call);
@@ -154,13 +163,13 @@ class Reader implements Requirements {
     return body && [body];
   }
 
-  /** True only where the form of the formula shows that no finite run violates it. */
+  /** True only if the form of the formula shows that no finite run violates it. */
   #isLiveness(expression: XmlElement, entered: ReadonlySet<string>): boolean {
     const { syntax, cfg } = this;
     const holds = (each: XmlElement | undefined): boolean =>
       each !== undefined && this.#isLiveness(each, entered);
     const operator = syntax.operator(expression);
-    // LET, INSTANCE and labels.
+    // LET, INSTANCE and labels have no operator, only a body.
     if (operator === undefined) return holds(child(expression, 'body')?.children[0]);
     const { id, kind, name } = operator;
     if (kind === 'operator') {
@@ -193,7 +202,10 @@ export function requirementsOf(syntax: SpecSyntax, cfg: Cfg): Requirements {
   return reader;
 }
 
-/** Where the specification has a safety conjunct besides Init and [][Next]_vars. */
+/**
+ * The location of a safety conjunct of the specification besides Init and [][Next]_vars, if it has
+ * one.
+ */
 export function furtherRestriction(syntax: SpecSyntax, cfg: Cfg): Span | undefined {
   try {
     const { required, unsupported } = requirementsOf(syntax, {
@@ -203,7 +215,8 @@ export function furtherRestriction(syntax: SpecSyntax, cfg: Cfg): Span | undefin
     });
     return required[0] ? spanOf(required[0].expression) : unsupported[0]?.span;
   } catch (error) {
-    // The engine reads some forms that no generated module can quote.
+    // The engine accepts some forms that a generated module cannot quote, so this is not an error
+    // here.
     if (error instanceof SpecError) return undefined;
     throw error;
   }

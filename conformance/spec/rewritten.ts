@@ -34,7 +34,10 @@ export function callOf(
   return rewritten(call, at, args.length === 0 ? [name] : [name, '(', ...joined(args, ', '), ')']);
 }
 
-/** `whole` with `by` in place of its operand or body `part`. It has the location of `by`. */
+/**
+ * Returns a copy of `whole` in which the operand or body `part` is replaced. The copy has the
+ * location of the replacement.
+ */
 export function replaced(whole: XmlElement, part: XmlElement, by: XmlElement): XmlElement {
   const children = whole.children.map((list) => ({
     ...list,

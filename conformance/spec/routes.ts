@@ -1,5 +1,5 @@
-// Finds the ways in which the next-state relation reaches an operator, at any depth. A route keeps
-// every quantifier and conjunct around the call, so each of its steps is a step of Next.
+// Finds the routes by which the next-state relation reaches an operator, at any depth. A route
+// includes every quantifier and conjunct around the call, so each of its steps is a step of Next.
 
 import { bodyInRoot } from './instanceBody.ts';
 import type { Passed } from './nextLeaves.ts';
@@ -60,7 +60,7 @@ export class RouteFinder {
     return isAction && !operator.isLocal && this.#visible.has(operator.id) ? operator : undefined;
   }
 
-  /** The routes one level further in. */
+  /** The routes that extend this route by one level. */
   children(route: Route): readonly Route[] {
     const { expression } = route;
     if (expression.name === 'LetInNode') {
@@ -140,7 +140,9 @@ export class RouteFinder {
       .filter((each) => levelOf(each) === 2 && this.syntax.operator(each)?.name !== 'UNCHANGED');
   }
 
-  /** Extends a route into the body of a quantifier that all of its steps pass, if there is one. */
+  /**
+   * Extends a route into the body of a quantifier that encloses all of its steps, if there is one.
+   */
   intoQuantifier(route: Route): Route | undefined {
     const { expression } = route;
     const name = this.syntax.operator(expression)?.name ?? expression.name;
@@ -163,7 +165,10 @@ export class RouteFinder {
       );
   }
 
-  /** SANY's level alone does not say: it takes every parameter and bound name for a constant. */
+  /**
+   * SANY's level is not enough to decide this, because SANY treats every parameter and bound name
+   * as a constant.
+   */
   dependsOnState(expression: XmlElement, route: Route): boolean {
     const { source } = this.originOf(expression, route);
     const parts = source === expression ? this.syntax.operands(expression) : [source];

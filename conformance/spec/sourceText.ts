@@ -1,5 +1,5 @@
-// The spec's own text at a place SANY names, laid out so that it can stand in a generated module: indentation matters
-// in TLA+, so a piece keeps its columns.
+// Extracts the source text of a span that SANY reports, for use in a generated module. Indentation
+// is significant in TLA+, so a multi-line excerpt keeps its columns.
 
 import { readFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
@@ -19,7 +19,7 @@ function expandTabs(line: string): string {
 
 export type TextAt = (span: Span) => string;
 
-/** Reads the modules once; the answer cuts pieces out of them. */
+/** Reads the modules once, and returns a function that extracts the text of a span. */
 export async function readSources(o: {
   module: string;
   libraryPaths?: readonly string[];

@@ -1,5 +1,8 @@
-// What is wrong with a spec or its cfg, or what this toolkit cannot replay of it. What must hold: a stable code, the
-// place where there is one, and what to do next (exit code 2 of the CLI).
+// An error in a spec or its cfg, or a construct that the toolkit cannot replay. The command line
+// exits with code 2.
+//
+// Invariant: every error has a stable code, a location if one is known, and a hint (`next`) that
+// tells the user what to do.
 
 import type { TlcLocation } from '../tlc/result.ts';
 

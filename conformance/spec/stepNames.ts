@@ -1,6 +1,8 @@
-// The arguments of each step of a counterexample, from the state pair alone: TLC itself is asked, in one short run, which
-// disjuncts of Next hold of each pair. Invariants: an action and arguments are named only where the step is truly
-// theirs; whatever cannot be asked leaves the trace as it was.
+// Recovers the action and arguments of each step of a counterexample from its pair of states. One
+// short TLC run evaluates which disjuncts of Next are true of each pair.
+//
+// Invariants: a step is labelled only with an action and arguments that allow it. If TLC cannot
+// answer for a step, the step is left unchanged.
 
 import type { TlcResult, TlcTraceStep } from '../tlc/result.ts';
 import { ValueTable } from '../value/table.ts';
@@ -11,12 +13,15 @@ import type { SpecBehaviour } from './declarations.ts';
 import { modelValuesOf } from './instances.ts';
 import { askTlc, ownBehaviours, type AskOptions } from './tlcQuery.ts';
 
-/** The variable that says which pair of states is asked about. */
+/** The TLA+ variable that holds the index of the state pair being evaluated. */
 export const position = 'bisimAt';
-/** A longer counterexample is read from its end. */
+/** In a longer counterexample, only the last steps are labelled. */
 const stepsMax = 1_000;
 
-/** The same result, the steps of its trace with arguments wherever they could be told. */
+/**
+ * Returns the result with arguments added to each step of its trace for which they can be
+ * recovered.
+ */
 export async function nameSteps(
   tlc: TlcResult,
   spec: SpecBehaviour,
@@ -27,7 +32,7 @@ export async function nameSteps(
   if (target === undefined || back === undefined) {
     return { ...tlc, trace: await namedSteps(trace, spec, o) };
   }
-  // The step back is one as any other.
+  // The step that closes the lasso is labelled like any other step.
   const whole = await namedSteps([...trace, { ...back, state: target.state }], spec, o);
   const { state: _state, location: _location, ...last } = whole.at(-1)!;
   return { ...tlc, trace: whole.slice(0, -1), back: last };
@@ -59,14 +64,20 @@ interface Named {
   readonly args: readonly string[];
 }
 
-/** What TLC called the step decides between actions; a name that is none of the spec's decides nothing. */
+/**
+ * Prefers the candidate whose action matches TLC's label for the step, and otherwise takes the
+ * first.
+ */
 function withArguments(step: TlcTraceStep, candidates: readonly Named[]): TlcTraceStep {
   const own = candidates.filter(({ action }) => action === step.action);
   const [first] = own.length > 0 ? own : candidates;
   return first === undefined ? step : { ...step, action: first.action, args: first.args };
 }
 
-/** `definitions` may use `BisimStates`, the variable `position` and the disjuncts of Next. */
+/**
+ * Runs a TLC query over the given states. `definitions` may use `BisimStates`, the variable
+ * `position` and the disjuncts of Next.
+ */
 export function askAboutStates(
   { states, models }: Rows,
   definitions: readonly string[],
@@ -83,8 +94,9 @@ export function askAboutStates(
 }
 
 /**
- * `reached`: per step what TLC calls it. Where disjuncts are called so no other is asked: comparing what it would do with
- * what happened may be an error of types.
+ * The second argument has TLC's label for each step. If some disjuncts have that label, only they
+ * are evaluated, because comparing the effect of another disjunct with the actual step may be a
+ * type error.
  */
 function initAndNext(
   { declarations, disjuncts }: SpecBehaviour,
@@ -94,7 +106,7 @@ function initAndNext(
   const labels = new Set(disjuncts.map(labelOf));
   const set = (prime: string, at: string): string[] =>
     variables.map((name, i) => `${name}${prime} = BisimStates[${at}][${i + 1}]`);
-  // No arithmetic: a spec need not extend Naturals.
+  // Successor indexes are listed instead of computed, because a spec need not extend Naturals.
   const after = reached.map((_, k) => k + 2).join(', ');
   return [
     `BisimAfter == <<${after}>>`,
@@ -109,14 +121,17 @@ function initAndNext(
     `  /\\ ${position} \\in DOMAIN BisimAfter`,
     `  /\\ ${position}' = BisimAfter[${position}]`,
     ...set("'", `BisimAfter[${position}]`).map((line) => `  /\\ ${line}`),
-    // All variables are given above: from here on TLC only evaluates.
+    // All variables are assigned above, so TLC only evaluates the following conjuncts.
     ...disjuncts.map((_, index) => `  /\\ BisimTell${index}`),
   ];
 }
 
 const labelOf = ({ action, label = action }: Disjunct): string => label;
 
-/** Says with which arguments the disjunct holds of the state pair: with all of them, and true in any case. */
+/**
+ * A formula that prints every combination of arguments with which the disjunct is true of the state
+ * pair. The formula itself is always true.
+ */
 export function tell(disjunct: Disjunct, index: number): string {
   const { binders, args } = disjunct;
   const quantifiers = binders.map(({ text }) => `\\A ${text} :\n`).join('');
@@ -135,7 +150,10 @@ interface Rows {
   readonly models: ReadonlySet<string>;
 }
 
-/** The states as TLA+ text that stands on one line; undefined where one is not to be read. */
+/**
+ * Formats each variable of each state as one line of TLA+ text, and collects the model values.
+ * Returns undefined if a value cannot be parsed.
+ */
 export function readStates(
   trace: readonly TlcTraceStep[],
   variables: readonly string[],
@@ -157,7 +175,10 @@ export function readStates(
   }
 }
 
-/** By position of the state reached (from 0): what could have led there, in the order of Next. */
+/**
+ * The calls that could have led to each state, in the order of Next, keyed by the state's
+ * zero-based index.
+ */
 function readAnswers(
   prints: readonly string[],
   disjuncts: readonly Disjunct[],

@@ -1,4 +1,5 @@
-// The semantic graph SANY exports, as far as this toolkit needs it: definitions by number, expressions, places.
+// The parts of SANY's exported semantic graph that the toolkit needs: definitions by id,
+// expressions and source locations.
 
 import type { TlcLocation } from '../tlc/result.ts';
 import { child, childText, type XmlElement } from './xml.ts';
@@ -9,11 +10,14 @@ export interface Span {
   readonly column: number;
   readonly endLine: number;
   readonly endColumn: number;
-  /** Where the root module must write the expression differently: the pieces of that text. */
+  /**
+   * The pieces of the rewritten text, if the expression must be written differently in the root
+   * module.
+   */
   readonly parts?: readonly (string | Span)[];
 }
 
-/** An expression that SANY did not export as it is: see instanceBody.ts. */
+/** An expression that was rewritten after SANY exported it: see instanceBody.ts. */
 export interface Rewritten extends XmlElement {
   readonly span: Span;
 }
@@ -31,7 +35,7 @@ export interface Definition {
   readonly params: readonly string[];
   readonly isLocal: boolean;
   readonly body: XmlElement | undefined;
-  /** The body within the INSTANCE that brings it, where `body` leaves that out. */
+  /** The body wrapped in the substitutions of its INSTANCE, if `body` omits them. */
   readonly instance?: XmlElement | undefined;
 }
 
@@ -76,7 +80,7 @@ function kindOf(element: XmlElement): Definition['kind'] {
     case 'FormalParamNode':
       return 'parameter';
     case 'OpDeclNode':
-      // SANY's numbers of kinds: 2 a constant, 3 a variable.
+      // SANY's kind is 2 for a constant and 3 for a variable.
       return childText(element, 'kind') === '3' ? 'variable' : 'constant';
     default:
       return 'other';
@@ -86,10 +90,13 @@ function kindOf(element: XmlElement): Definition['kind'] {
 export class SpecSyntax {
   readonly root: string;
   readonly #definitions = new Map<string, Definition>();
-  /** What is visible in the root module, in the order SANY gives. */
+  /** The definitions that are visible in the root module, in SANY's order. */
   readonly visible: readonly Definition[];
   readonly modules: readonly string[];
-  /** What ASSUME and AXIOM say, in this module and those that it extends; not in those of an INSTANCE. */
+  /**
+   * The ASSUME and AXIOM statements of this module and the modules that it extends, but not of
+   * instantiated modules.
+   */
   readonly assumptions: readonly Definition[];
 
   constructor(xml: XmlElement) {
@@ -111,7 +118,7 @@ export class SpecSyntax {
     this.modules = [...modules.keys()];
     const root = modules.get(this.root);
     this.visible = this.#listed(root, ['OpDeclNodeRef', 'UserDefinedOpKindRef']);
-    // A module that is extended on two ways is listed twice.
+    // SANY lists an assumption twice if its module is extended along two paths.
     this.assumptions = [...new Set(this.#listed(root, ['AssumeNodeRef']))];
   }
 
@@ -139,7 +146,10 @@ export class SpecSyntax {
     };
   }
 
-  /** `INSTANCE Lift`, under whose names everything is visible here: its definitions say what they say there. */
+  /**
+   * Strips substitutions that map every name to itself, as in a plain `INSTANCE Lift`. The
+   * definitions then mean the same here as in their own module.
+   */
   #inInstance(body: XmlElement | undefined): XmlElement | undefined {
     if (body?.name !== 'SubstInNode') return body;
     const isSame = (child(body, 'substs')?.children ?? []).every(
@@ -156,7 +166,7 @@ export class SpecSyntax {
     return this.#definitions.get(id);
   }
 
-  /** Of all modules, those within others too. */
+  /** The definitions of all modules, including nested modules. */
   get definitions(): Iterable<Definition> {
     return this.#definitions.values();
   }
@@ -170,7 +180,7 @@ export class SpecSyntax {
     return this.visible.find((each) => each.name === name);
   }
 
-  /** What an application applies; undefined for numbers, strings, LET, labels. */
+  /** The operator that an application applies. Undefined for numbers, strings, LET and labels. */
   operator(expression: XmlElement): Definition | undefined {
     const reference = child(expression, 'operator')?.children[0];
     return reference && this.#definitions.get(childText(reference, 'UID'));
@@ -180,7 +190,7 @@ export class SpecSyntax {
     return child(expression, 'operands')?.children ?? [];
   }
 
-  /** The bounds of a quantifier; undefined where it has none. */
+  /** The bounds of a quantifier. Undefined if it has none. */
   binders(expression: XmlElement): Binder[] | undefined {
     const bounds = (child(expression, 'boundSymbols')?.children ?? []).filter(
       (each) => each.name === 'bound',

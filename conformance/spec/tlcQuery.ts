@@ -1,4 +1,4 @@
-/** Asks TLC about definitions in a generated module that extends the spec. */
+/** Runs a short TLC query: evaluates definitions in a generated module that extends the spec. */
 import { basename } from 'node:path';
 import type { TlcResult } from '../tlc/result.ts';
 import { runTlc, type TlcOptions } from '../tlc/run.ts';
@@ -14,17 +14,17 @@ export type AskOptions = Pick<
 
 export interface Query {
   readonly definitions: readonly string[];
-  /** Model values that the definitions name. */
+  /** The model values that occur in the definitions. */
   readonly models?: Iterable<string>;
 }
 
 const moduleName = 'BisimQuery';
 const limits = { timeoutMs: 120_000, memoryMb: 1_024 };
 
-/** The behaviours of a query that defines `BisimInit` and `BisimNext`. */
+/** The cfg sections for a query that defines `BisimInit` and `BisimNext`. */
 export const ownBehaviours = { init: 'BisimInit', next: 'BisimNext' } as const;
 
-/** One short run of TLC. `sections` are those of its cfg, apart from the constants. */
+/** Runs the query with TLC. `sections` are the sections of its cfg, apart from the constants. */
 export async function askTlc(
   { definitions, models = [] }: Query,
   sections: Partial<Cfg>,
@@ -32,7 +32,7 @@ export async function askTlc(
   overrides?: Partial<Pick<TlcOptions, 'timeoutMs' | 'memoryMb' | 'deadlock'>>,
 ): Promise<TlcResult> {
   const { lines, constants } = await addedValues(models, o.cfg, o);
-  // Callers hold the options of a whole search, of which only these apply.
+  // Callers pass the options of a full search, but only these apply to a query.
   const {
     module,
     modules = [],

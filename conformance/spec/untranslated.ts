@@ -1,4 +1,5 @@
-// Tells whoever wrote PlusCal alone what is missing: without its translation a module lacks all that a cfg names.
+// Hints for a PlusCal algorithm that was never translated. Without the translation, the module
+// lacks all the definitions that a cfg names.
 
 import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
@@ -6,13 +7,17 @@ import { isUntranslated } from '../sources/pluscal.ts';
 import { shellWord } from '../sources/shellWord.ts';
 import { SpecError } from './specError.ts';
 
-/** What to do about a module that holds an algorithm and no translation; undefined of any other. */
+/**
+ * The hint for a module that has an algorithm but no translation. Undefined for any other module.
+ */
 export function translateNext(module: string): string | undefined {
   if (!isUntranslated(readFileSync(module, 'utf8'))) return undefined;
   return `${basename(module)} holds a PlusCal algorithm that was never translated: run bisim check ${shellWord(module)} --write-translation.`;
 }
 
-/** The error with that next step, where it is about a name that the module lacks. */
+/**
+ * Gives an unknown-operator error that hint, if it applies. Other errors are returned unchanged.
+ */
 export function orUntranslated(error: unknown, module: string): unknown {
   if (!(error instanceof SpecError) || error.code !== 'unknown-operator') return error;
   const next = translateNext(module);

@@ -1,5 +1,7 @@
-// The generated module in which each action under each combination of constant arguments is a named action of its
-// own, so that TLC's labels carry the arguments. What must hold: its behaviours are exactly the spec's.
+// Generates a wrapper module that defines a separate named action for each action and combination
+// of constant arguments, so that TLC's edge labels identify the arguments.
+//
+// Invariant: the wrapper has exactly the same behaviours as the spec.
 
 import type { EdgeLabel } from '../graph/graph.ts';
 import type { GeneratedModule } from '../tlc/stage.ts';
@@ -15,26 +17,35 @@ import { SpecError } from './specError.ts';
 export interface Wrapper {
   readonly module: GeneratedModule;
   readonly cfg: string;
-  /** TLC's label of an edge to its action and arguments; throws on a label the wrapper did not make. */
+  /**
+   * Maps TLC's label of an edge to its action and arguments. Throws if the wrapper did not generate
+   * the label.
+   */
   label(text: string): EdgeLabel;
-  /** Every action under every combination of arguments, whether or not it is ever enabled. */
+  /** Every action with every combination of arguments, whether or not it is ever enabled. */
   readonly labels: readonly EdgeLabel[];
-  /** The same as TLA+ text; undefined for other names, such as the initial predicate's. */
+  /**
+   * Maps a label to its action and arguments as TLA+ text. Undefined for other names, such as the
+   * initial predicate's.
+   */
   instance(text: string): ActionInstance | undefined;
-  /** In the simulation variant the variable that holds <<action, <<arguments>>>> of the last step. */
+  /** Only in simulation: the variable that holds <<action, <<arguments>>>> of the last step. */
   readonly stepVariable?: string;
 }
 
 const moduleName = 'BisimModel';
 const stepVariable = 'bisimStep';
-/** What stands in the step variable of an initial state: no action of a spec is applied to nothing there. */
+/**
+ * The value of the step variable in an initial state. It has no argument tuple, so it differs from
+ * every action.
+ */
 const initialStep = '<<"Init">>';
 
-/** The step as the variable holds it: what SimulationReader reads. */
+/** The value of the step variable after this step, in the form that SimulationReader parses. */
 const stepText = ({ action, args }: ActionInstance): string =>
   `<<"${action}", <<${args.join(', ')}>>>>`;
 
-/** Suffixes as many underscores as keep every made name apart from the spec's own. */
+/** Generates a name for each instance, with enough underscores to avoid the spec's own names. */
 function labelNames(spec: SpecBehaviour, instances: readonly ActionInstance[]): string[] {
   const taken = new Set([
     ...spec.declarations.operators.map(({ name }) => name),
@@ -71,7 +82,7 @@ export function wrap(
   const actions = run.instances.map((instance, index) => {
     const name = names[index] ?? '';
     const set = step === undefined ? '' : ` /\\ ${step}' = ${stepText(instance)}`;
-    // TRUE /\ keeps TLC from looking through to the inner name.
+    // `TRUE /\` keeps TLC from labelling the step with the name of the inner action.
     return `${name} == TRUE /\\ ${does(instance)}${set}`;
   });
   const needsTlc = run.instances.some(({ args }) => args.some((arg) => /:>|@@/.test(arg)));
@@ -138,7 +149,7 @@ function labels(
     label: (text) => {
       const found = byName.get(text);
       if (found) return found.label;
-      const message = `TLC labels an edge "${text}", which is no action of the model`;
+      const message = `TLC labels an edge "${text}", which is not an action of the model`;
       throw new SpecError(
         'unnamed-action',
         message,

@@ -1,6 +1,7 @@
-// Reads the XML that SANY exports: elements and text. Whatever else XML allows beside them, attributes, comments,
-// processing instructions and a document type, says nothing here and is read over. What must hold: what is not well
-// formed is an error, never a guess.
+// Parses the XML that SANY exports into elements and text. Attributes, comments, processing
+// instructions and the document type carry no information here, and are skipped.
+//
+// Invariant: malformed XML is an error; the parser never guesses.
 
 export interface XmlElement {
   readonly name: string;
@@ -24,7 +25,7 @@ const codePointMax = 0x10ffff;
 
 function character(digits: string, radix: number, whole: string): string {
   const point = Number.parseInt(digits, radix);
-  if (point > codePointMax) throw new XmlError(`no character has the number of ${whole}`);
+  if (point > codePointMax) throw new XmlError(`invalid character reference ${whole}`);
   return String.fromCodePoint(point);
 }
 
@@ -69,7 +70,7 @@ export function parseXml(source: string): XmlElement {
   }
   const only = root.children[0];
   if (stack.length > 1) throw new XmlError(`<${stack.at(-1)?.name}> is never closed`);
-  if (!only || root.children.length > 1) throw new XmlError('not one root element');
+  if (!only || root.children.length > 1) throw new XmlError('expected exactly one root element');
   return only;
 }
 
@@ -83,7 +84,10 @@ const sections = [
   { begin: '<?', end: '?>', isText: false },
 ] as const;
 
-/** What is no tag: its text, which is nothing but for a CDATA section, and where it ends. */
+/**
+ * Parses markup that is not a tag. Returns its text, which is empty except for a CDATA section, and
+ * its end offset.
+ */
 function otherMarkup(source: string, start: number): { text: string; end: number } | undefined {
   const next = source[start + 1];
   if (next !== '!' && next !== '?') return undefined;
@@ -97,7 +101,7 @@ function otherMarkup(source: string, start: number): { text: string; end: number
   return { text: '', end: documentTypeEnd(source, start) };
 }
 
-/** A document type may hold declarations of its own, in brackets: `<!DOCTYPE a [ <!ENTITY b "c"> ]>`. */
+/** A document type may contain declarations in brackets: `<!DOCTYPE a [ <!ENTITY b "c"> ]>`. */
 function documentTypeEnd(source: string, start: number): number {
   const end = tagEnd(source, start);
   const bracket = source.indexOf('[', start);
@@ -108,7 +112,7 @@ function documentTypeEnd(source: string, start: number): number {
   return close.lastIndex;
 }
 
-/** Just after the `>` that ends the tag: the value of an attribute may hold others. */
+/** The offset just after the `>` that ends the tag. An attribute value may also contain `>`. */
 function tagEnd(source: string, start: number): number {
   const end = source.indexOf('>', start);
   if (end < 0) throw new XmlError(`a tag at ${start} never ends`);
@@ -127,16 +131,16 @@ function nameOf(tag: string): string {
 function closeElement(stack: Open[], name: string): void {
   const open = stack.pop();
   const parent = stack.at(-1);
-  if (!open || !parent || open.name !== name) throw new XmlError(`</${name}> closes nothing`);
+  if (!open || !parent || open.name !== name) throw new XmlError(`</${name}> has no matching start tag`);
   parent.children.push(open);
 }
 
-/** The first child of that name. */
+/** The first child with this name. */
 export function child(element: XmlElement, name: string): XmlElement | undefined {
   return element.children.find((each) => each.name === name);
 }
 
-/** The text of the first child of that name, or ''. */
+/** The text of the first child with this name, or ''. */
 export function childText(element: XmlElement, name: string): string {
   return child(element, name)?.text ?? '';
 }

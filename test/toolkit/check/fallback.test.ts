@@ -144,7 +144,7 @@ describe.skipIf(!isStable)('checkModel', { timeout: 120_000 }, () => {
       'CONSTANT Up <- Jump',
       'Dial.cfg:2:10: Up and its replacement Jump take different numbers of arguments',
     ],
-    ['CHECK_DEADLOCK no', 'Dial.cfg:2:1: CHECK_DEADLOCK is TRUE or FALSE, not "no"'],
+    ['CHECK_DEADLOCK no', 'Dial.cfg:2:1: CHECK_DEADLOCK must be TRUE or FALSE, not "no"'],
   ])('reports %s with its line everywhere', async (cfg, message) => {
     expect((await check(cfg)).tlc).toMatchObject({ kind: 'config', message });
     await expect(check(cfg, graph)).rejects.toThrow(message);

@@ -40,7 +40,7 @@ CHECK_DEADLOCK FALSE
   });
 
   it.each([
-    ['ZORK Next', '"ZORK" stands where a keyword should', 1, 1],
+    ['ZORK Next', '"ZORK" appears where a keyword is expected', 1, 1],
     ['INIT A\nINIT B', 'INIT is given twice', 2, 1],
     ['CONSTANT\nN 3', 'not by = or <-', 2, 1],
     ['CHECK_DEADLOCK maybe', 'TRUE or FALSE', 1, 1],
