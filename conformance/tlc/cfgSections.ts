@@ -1,18 +1,21 @@
 /**
- * The sections of a cfg. This table is the one place that lists keywords: the `Cfg` type, the parser,
- * the writer, the checks of names and the text that TLC receives are all derived from it.
+ * The sections of a cfg. This table is the only list of keywords: the `Cfg` type, the parser, the
+ * writer, the checks of names and the text that TLC receives are all derived from it.
  */
 import { cfgTokens } from './cfgTokens.ts';
 import type { Jar } from './jar.ts';
 
 export interface CfgSection {
-  /** The first spelling is the one that is written. */
+  /** The accepted spellings. The writer uses the first. */
   readonly keywords: readonly string[];
-  /** `words` is a list that is stored as one string. */
+  /** The kind of value that follows the keyword. `words` is a list that is stored as one string. */
   readonly takes: 'name' | 'names' | 'words' | 'constants' | 'boolean';
-  /** TLC 1.7 does not know the keyword. */
+  /** The keyword needs a rolling build of TLC 1.8. TLC 1.7 does not recognize it. */
   readonly needsRolling?: true;
-  /** A model can be checked without the section. Otherwise the engine replaces a TLC that lacks it. */
+  /**
+   * Whether a model can be checked without the section. If not, and TLC does not support the
+   * section, the engine checks the model instead.
+   */
   readonly isOptional?: true;
 }
 
@@ -51,8 +54,8 @@ export const sectionOf = (keyword: string): (typeof sectionList)[number] | undef
   sectionList.find(({ keywords }) => keywords.includes(keyword));
 
 /**
- * Blanks what the parser accepts and this TLC does not: optional sections that it lacks, and commas between
- * the entries of a section. Everything else keeps its line and column.
+ * Replaces with spaces the text that our parser accepts but this TLC does not: unsupported optional
+ * sections, and commas between the entries of a section. Everything else keeps its line and column.
  */
 export function cfgForJar(text: string, { rolling }: Pick<Jar, 'rolling'>): string {
   const lines = text.split(/(?<=\r\n|\r(?!\n)|\n)/);

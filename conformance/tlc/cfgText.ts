@@ -1,5 +1,7 @@
-// A configuration file as text that TLC reads to its end. What must hold: every part of the toolkit that opens a cfg
-// does so here, so that all of them read the same file.
+// Reads a cfg as text that TLC can read in full.
+//
+// Invariant: every part of the toolkit opens cfgs through this module, so that all of them see the
+// same text.
 
 import { readFileSync } from 'node:fs';
 import { savedText } from '../sources/savedText.ts';
@@ -11,10 +13,12 @@ export function readCfgText(path: string): string {
 
 const isPath = (cfg: string): boolean => cfg.endsWith('.cfg') && !cfg.includes('\n');
 
-/** What to call a cfg that was given as a path or as its text: a text has no name to tell. */
+/** The name to use in messages for a cfg that was given as a path or as text. */
 export const cfgName = (cfg: string): string => (isPath(cfg) ? cfg : 'the cfg');
 
-/** The cfg's text, whichever way it was given: a path ends in .cfg and has one line. */
+/**
+ * The text of a cfg that was given as a path or as text. A path is a single line that ends in .cfg.
+ */
 export function cfgText(cfg: string): string {
   return isPath(cfg) ? readCfgText(cfg) : cfgForTlc(cfg, cfgName(cfg));
 }

@@ -1,6 +1,9 @@
-// What TLC's own lexer makes of a configuration file. TLC takes whatever it cannot read for the end of the file, and
-// then checks nothing that stands below, without a word. What must hold: the same tokens as TLC has (a test asks it);
-// a file that TLC would read in part is refused, with the place where it would stop.
+// A lexer for configuration files that mirrors TLC's. TLC treats anything that it cannot tokenize
+// as the end of the file, and silently ignores the rest.
+//
+// Invariants:
+// - The tokens are the same as TLC's, which a test verifies against TLC.
+// - A file that TLC would read only in part is rejected, with the location at which TLC would stop.
 
 import { UsageError } from '../sources/usageError.ts';
 
@@ -10,13 +13,17 @@ export interface CfgToken {
   readonly column: number;
 }
 
-/** TLC knows four blanks. Others are what editors, browsers and word processors write in their place. */
+/**
+ * TLC recognizes only four whitespace characters. This also matches the others, which editors,
+ * browsers and word processors insert.
+ */
 const blank = /\s+/y;
 const run = /\w+/y;
 const string = /"(?:[^"`\n\r\\]|`[^']*'|\\[ntrf\\"])*"/y;
 /**
- * Of TLA+; what is longer comes first, as the lexer takes the longest. Only a few mean something in a cfg, and none of
- * those that are spelled in letters (\\in) or begin a step of a proof (<1>): they are taken apart.
+ * The operators of TLA+, longest first because the lexer takes the longest match. Only a few have a
+ * meaning in a cfg. Operators spelled with letters (\\in) and proof step labels (<1>) have none,
+ * and are split into several tokens.
  */
 const operator = new RegExp(
   [
@@ -28,7 +35,10 @@ const operator = new RegExp(
   'y',
 );
 
-/** Does TLC's lexer, made for characters of one byte, read this one within a string? Measured on 2.18. */
+/**
+ * Whether TLC's lexer, which expects single-byte characters, accepts this code unit in a string.
+ * Measured on 2.18.
+ */
 const isRead = (unit: number): boolean => unit < 0x80 || (unit & 0x80) !== 0;
 
 interface Piece {
@@ -42,14 +52,16 @@ function at(pattern: RegExp, text: string, from: number): string | undefined {
   return pattern.exec(text)?.[0];
 }
 
-/** A word, or as much of it as TLC takes at once: `1_` are two tokens to it, and `WF_x` are as well. */
+/** The prefix of a word that TLC reads as one token. Both `1_` and `WF_x` are two tokens. */
 function wordOf(word: string): string {
   if (/^[WS]F_/.test(word)) return word.slice(0, 3);
   if (/[A-Za-z]/.test(word)) return word;
   return /^\d+/.exec(word)?.[0] ?? '_';
 }
 
-/** Where the comment that begins here ends: comments nest. Undefined: nowhere. */
+/**
+ * The end of the possibly nested comment that starts at `from`. Undefined if it is unterminated.
+ */
 function commentEnd(text: string, from: number): number | undefined {
   const mark = /\(\*|\*\)/g;
   mark.lastIndex = from;
@@ -107,7 +119,7 @@ class Lexer {
     if (found === undefined) {
       throw this.stops(
         from,
-        'a string that does not end on its line, or holds a ` or \\ of its own',
+        'a string that does not end on its line, or contains a stray ` or \\',
       );
     }
     for (let index = 0; index < found.length; index += 1) {
@@ -124,12 +136,12 @@ class Lexer {
       'cfg-unread',
       `${this.file}:${line}:${column}: found ${what}, which TLC treats as the end of the file: ` +
         'it would ignore everything after it',
-      'Remove it; a cfg has names and values with blanks between them, and comments as in TLA+.',
+      'Remove it; a cfg contains only names and values separated by whitespace, and TLA+ comments.',
     );
   }
 }
 
-/** What cannot be seen, or looks like something else, is told by its number. */
+/** Describes the character at `from`. An invisible or confusable character gets its code point. */
 function named(text: string, from: number): string {
   const code = text.codePointAt(from) ?? 0;
   const number = `U+${code.toString(16).toUpperCase().padStart(4, '0')}`;
@@ -139,7 +151,7 @@ function named(text: string, from: number): string {
     : `the character ${number}`;
 }
 
-/** Lines as an editor counts them. */
+/** The line and column of an offset, as an editor counts them. */
 function placeOf(text: string, from: number): { line: number; column: number } {
   const lines = text.slice(0, from).split(/\r\n|\r|\n/);
   return { line: lines.length, column: (lines.at(-1)?.length ?? 0) + 1 };
@@ -161,7 +173,10 @@ export function cfgTokens(text: string, file: string): CfgToken[] {
   return found;
 }
 
-/** The text as TLC can read all of it: a no-break space means a space. Every place stays where it was. */
+/**
+ * Replaces whitespace that TLC cannot read, such as a no-break space, with spaces. All locations
+ * are preserved.
+ */
 export function cfgForTlc(text: string, file: string): string {
   const pieces: string[] = [];
   for (const { kind, text: piece } of new Lexer(text, file).pieces()) {

@@ -1,5 +1,7 @@
-// Ends JVMs with the run they belong to. What must hold: whatever ends this process (Ctrl-C, SIGTERM, an exception),
-// no JVM and no working directory of a run stays behind; what SIGKILL leaves is the watchdog's to end.
+// Kills child JVMs when this process exits.
+//
+// Invariant: however this process exits (Ctrl-C, SIGTERM or an exception), no JVM or working
+// directory of a run is left behind. After a SIGKILL, watchdog.ts cleans up instead.
 
 import { rmSync } from 'node:fs';
 import { onExit } from 'signal-exit';
@@ -13,7 +15,7 @@ interface Living {
 const living = new Set<Living>();
 let release = (): void => undefined;
 
-/** Kills a whole process group; a group that is gone already is fine. */
+/** Kills a whole process group. It is not an error if the group has already exited. */
 export function killGroup(pid: number | undefined): void {
   if (pid === undefined) return;
   try {
@@ -33,9 +35,13 @@ function endAll(): void {
   living.clear();
 }
 
-/** Registers a run; the answer ends the registration (and does nothing to the child). */
+/**
+ * Registers a run for cleanup at exit. The returned function unregisters it without affecting the
+ * child.
+ */
 export function guard(run: Living): () => void {
-  // Where the program listens to the signal itself, this waits for its exit: it may want to end runs in order.
+  // If the program handles the signal itself, cleanup waits until it exits, so that it can stop its
+  // runs gracefully.
   if (living.size === 0) release = onExit(endAll);
   living.add(run);
   return () => {

@@ -1,5 +1,6 @@
-// An AppCDS archive of TLC's classes saves about 0.15 s per JVM start. The first run writes it on exit. It must never
-// fail a run: a damaged archive is replaced, and a Java that cannot write one runs without.
+// Manages an AppCDS archive of TLC's classes, which saves about 0.15 s per JVM start. The first run
+// writes it on exit. The archive must never fail a run: a damaged archive is replaced, and a Java
+// that cannot write one runs without it.
 
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
@@ -13,14 +14,16 @@ import type { Jar } from './jar.ts';
 import type { Java } from './java.ts';
 import { launcherJar } from './launcher.ts';
 
-/** Java writes dynamic archives from 13 on; before 17 not with every collector. */
+/**
+ * Java can write dynamic archives since version 13, but with every garbage collector only since 17.
+ */
 const majorMin = 17;
 /** Java rejects an archive if the modification time of a jar has changed, so a rewritten launcher keeps its time. */
 const storedAt = new Date('2020-01-01T00:00:00Z');
 
 export interface ClassArchive {
   readonly flags: readonly string[];
-  /** The run writes the archive on exit. */
+  /** Whether the run writes the archive on exit. */
   readonly writes: boolean;
   /** Caches the archive that the run wrote, if any. */
   keep(): Promise<void>;
@@ -35,7 +38,10 @@ export const noArchive: ClassArchive = {
   disable: () => Promise.resolve(),
 };
 
-/** Java itself checks the jar's time and size against the archive; the key spares it the futile attempt. */
+/**
+ * Java itself validates the archive against the jar's time and size. The key avoids an attempt that
+ * would fail.
+ */
 async function archivePath(jar: Jar, java: Java, environment: NodeJS.ProcessEnv): Promise<string> {
   const { mtimeMs } = await stat(jar.path);
   const key = [jar.sha256, jar.path, mtimeMs, java.path, java.version, crc32(launcherJar())].join(
@@ -68,8 +74,8 @@ async function store(path: string, content: string | Buffer): Promise<void> {
 }
 
 /**
- * TLC's jar and the launcher. Every JVM that uses the archive needs this same class path. The
- * launcher is written into `folder` if the cache cannot hold it.
+ * The class path of TLC's jar and the launcher. Every JVM that uses the archive needs the same
+ * class path. The launcher is written into `folder` if it cannot be cached.
  */
 export async function classPathOf(jar: Jar, folder: string): Promise<string> {
   const bytes = launcherJar();
@@ -83,18 +89,20 @@ export async function classPathOf(jar: Jar, folder: string): Promise<string> {
   return [jar.path, path].join(delimiter);
 }
 
-/** The JVM flags for this run: use the archive, or write it into `folder`. */
+/** Returns the JVM flags for this run, which either use the archive or write it into `folder`. */
 export async function classArchive(o: {
   jar: Jar;
   java: Java;
   folder: string;
-  /** Whether this run may write the archive (only a full TLC run knows the classes that matter). */
+  /**
+   * Whether this run may write the archive. Only a full TLC run loads all the classes that matter.
+   */
   write: boolean;
   environment?: NodeJS.ProcessEnv;
 }): Promise<ClassArchive> {
   if (o.java.major < majorMin) return noArchive;
   const cached = await archivePath(o.jar, o.java, o.environment ?? process.env);
-  // Java would take such a path for a list of archives.
+  // Java would read such a path as a list of archives.
   if (cached.includes(delimiter)) return noArchive;
   const quiet = '-Xlog:disable';
   if (await isIntact(cached)) {

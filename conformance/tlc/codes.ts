@@ -1,4 +1,5 @@
-// TLC's message codes and exit codes, and what each says about a run (measured on 1.7.4, the Maven jar, 1.8.0).
+// TLC's message codes and exit codes, and the outcome that each implies (measured on 1.7.4, the
+// Maven jar and 1.8.0).
 
 import type { TlcKind, TlcVerdict } from './result.ts';
 
@@ -8,7 +9,7 @@ export const code = {
   collectorAdvice: 2401,
   coverageAction: 2772,
   coverageEnd: 2202,
-  coverageEndDear: 2777,
+  coverageEndWithOverhead: 2777,
   coverageInit: 2773,
   coverageStart: 2201,
   coverageValue: 2221,
@@ -58,7 +59,7 @@ const byCode = new Map<number, Meaning>([
   [2114, violation('deadlock')],
   [2116, violation('liveness')],
   [2104, violation('assume')],
-  // A false postcondition. Released reports give it this kind.
+  // A false postcondition. It keeps the kind `assume`, which released reports use.
   [2404, violation('assume')],
   [code.assertFailed, violation('assert')],
   [code.parseFailed, error('parse')],
@@ -80,12 +81,15 @@ const configCodes = new Set([
   2238, 2239, 2240, 2241, 2242, 2243, 2280, 2281, 5001, 5002, 5003, 5004, 5005, 5006,
 ]);
 
-/** Frames of severity 1 that head or explain another error and are none themselves. */
+/**
+ * Messages of severity 1 that introduce or explain another error, and are not errors themselves.
+ */
 const traceCodes = new Set([2121, 2264, code.nested, 2120]);
 
 /**
- * What an error message (severity 1 or 2) says about the run; undefined when it only goes with another. `reasons`: the
- * codes of the messages within it. An Assert is a violation wherever it failed, be it within an invariant or a walk.
+ * Classifies an error message (severity 1 or 2). Returns undefined if it only accompanies another
+ * error. `reasons` are the codes of the messages nested in it. A failed Assert is always a
+ * violation, even within an invariant or a simulation.
  */
 export function meaningOf(
   messageCode: number,
@@ -97,14 +101,14 @@ export function meaningOf(
   if (text.includes('No space left on device')) return unknown('disk');
   if (/OutOfMemoryError|Java heap space|GC overhead limit/.test(text)) return unknown('memory');
   if (text.includes('ConfigFileException')) return error('config');
-  // TLC also reports this when many fairness conditions overflow a counter, so it decides nothing.
+  // TLC also reports this when many fairness conditions overflow a counter, so it is inconclusive.
   if (text.includes('Temporal formula is a tautology')) return unknown('evaluation');
   const known = byCode.get(messageCode);
   if (known) return known;
   return error(configCodes.has(messageCode) ? 'config' : 'evaluation');
 }
 
-/** What an exit code says where no message did. */
+/** Classifies an exit code, for a run without an error message. */
 export function meaningOfExit(exitCode: number): Meaning | undefined {
   switch (exitCode) {
     case 10:

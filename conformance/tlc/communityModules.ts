@@ -1,5 +1,8 @@
-// Gets the CommunityModules of TLA+: SequencesExt, Functions, Graphs and the others that many specs extend. What must hold:
-// the archive has the pinned SHA-256, and of it only the .tla files are kept: its Java code is made for another TLC.
+// Downloads the TLA+ CommunityModules: SequencesExt, Functions, Graphs and others that many specs
+// extend.
+//
+// Invariants: the archive has the pinned SHA-256. Only its .tla files are extracted, because its
+// Java code is built for a different TLC version.
 
 import { randomUUID } from 'node:crypto';
 import { mkdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
@@ -26,7 +29,7 @@ interface ModulesOptions {
   readonly pin?: ModulesPin;
 }
 
-/** The modules by whose names one tells that a spec needs these. */
+/** The module names which show that a spec needs the CommunityModules. */
 const names = new Set([
   'BagsExt',
   'Bitwise',
@@ -54,7 +57,7 @@ const names = new Set([
 
 export const isCommunityModule = (name: string): boolean => names.has(name);
 
-/** The folder that holds them; fetched the first time. */
+/** Returns the cache folder that contains the modules. The first call downloads them. */
 export async function communityModules(o: ModulesOptions = {}): Promise<string> {
   const { environment = process.env, signal } = o;
   const { release, sha256 } = o.pin ?? pin;
@@ -74,7 +77,7 @@ export async function communityModules(o: ModulesOptions = {}): Promise<string> 
     for (const [name, text] of modules) await writeFile(join(aside, name), text);
     await rename(aside, kept);
   } catch (error) {
-    // Another run may have been the first.
+    // Another process may have installed the modules first.
     if (!(await isFolder(kept))) throw notHad(url, error);
   } finally {
     await rm(aside, { recursive: true, force: true });

@@ -1,7 +1,12 @@
-// Drives TLC's own distributed mode: one server, and worker processes here or elsewhere. What must hold: the verdict is
-// the server's; a worker that dies is replaced and its states are searched by others; nothing is left of any process.
+// Runs TLC's distributed mode: one server, with worker processes on this or other machines.
 //
-// The server of 1.7 checks invariants, deadlock and Assert alone: who calls this has seen to the rest.
+// Invariants:
+// - The verdict is the server's.
+// - A worker that dies is replaced, and other workers search its states.
+// - No process outlives the run.
+//
+// The server of TLC 1.7 checks only invariants, deadlock and Assert. The caller is responsible for
+// all other checks.
 
 import { once } from 'node:events';
 import { mkdir, writeFile } from 'node:fs/promises';
@@ -20,13 +25,15 @@ import { afterEnd, refusedForSideEffects, type TlcOptions } from './run.ts';
 import { makeStage, type Stage } from './stage.ts';
 
 export interface Distribution {
-  /** Worker processes to start here; none: others will join by `bisim worker`. */
+  /**
+   * The number of worker processes to start locally. With 0, workers join through `bisim worker`.
+   */
   readonly workers: number;
-  /** The name of this machine as workers reach it; the loopback address if not given. */
+  /** The host name at which workers reach this machine. Default: the loopback address. */
   readonly host?: string;
-  /** A free one if not given and all workers are local. */
+  /** Default: a free port if workers are started locally, and otherwise `portDefault`. */
   readonly port?: number;
-  /** Told of workers that came, went, and of where to join. */
+  /** Receives status messages: where workers can connect, and which workers have joined or left. */
   readonly onNews?: (text: string) => void;
 }
 
@@ -34,11 +41,11 @@ export const portDefault = 10_997;
 const loopback = '127.0.0.1';
 const serverName = 'tlc2.tool.distributed.TLCServer';
 const workerName = 'tlc2.tool.distributed.TLCWorker';
-/** How long workers may take to end by themselves once the server has. */
+/** How long workers may take to exit on their own after the server has exited. */
 const partingMs = 5_000;
-/** Between two reports of the server, which would else be silent for a minute. */
+/** The interval between the server's progress reports. TLC's default is a minute. */
 const reportMs = 10_000;
-/** Each worker may be replaced this often: more deaths have a cause that comes again. */
+/** How often each worker may be replaced. More crashes than this indicate a recurring cause. */
 const replacementsMax = 3;
 const memoryMbMin = 256;
 
@@ -59,7 +66,7 @@ interface Setting {
   readonly host: string;
   readonly port: number;
   readonly memoryMb: number;
-  /** What makes a JVM start faster. */
+  /** JVM flags that speed up startup. */
   readonly startFlags: readonly string[];
 }
 
@@ -129,14 +136,15 @@ async function served(
   const parting = new AbortController();
   const giveUp = new AbortController();
   const signals = [giveUp.signal, ...(o.signal ? [o.signal] : [])];
-  // Java's registry takes no address to bind to.
+  // Java's RMI registry cannot be bound to a specific address.
   d.onNews?.(`listening on port ${s.port} of all addresses of this machine, without a password`);
   if (d.workers === 0) d.onNews?.(`waiting for workers: bisim worker ${s.host} --port ${s.port}`);
   const workers = Array.from({ length: d.workers }, (_, number) =>
     keepWorker(s, number, parting.signal, d),
   );
   const allGone = Promise.all(workers).then((ends) => {
-    // Workers that were told to end say that the server is about to; dead ones, that nobody works.
+    // A clean exit of a worker means that the server is about to finish. If all workers died, the
+    // search cannot make progress.
     if (ends.length > 0 && ends.every((end) => end === 'died')) giveUp.abort();
   });
   const ended = await runJvm({
@@ -178,7 +186,7 @@ function jvmBase(s: Setting, args: readonly string[], cwd: string): JvmBase {
 
 type JvmBase = Pick<JvmOptions, 'java' | 'args' | 'cwd' | 'folder'>;
 
-/** Runs a worker until it ends in good order, replacing it where it dies. */
+/** Runs a worker until it exits cleanly, and restarts it if it dies. */
 async function keepWorker(
   s: Setting,
   number: number,
@@ -216,10 +224,13 @@ async function workerRun(
   });
 }
 
-/** The longest that a timer of Node can hold: a worker lives as long as its server. */
+/** The longest delay of a Node timer. A worker has no time limit other than its server's. */
 const workerMsMax = 2 ** 31 - 1;
 
-/** Joins the server at `host` with this many threads, until it says that the work is done. */
+/**
+ * Runs a worker with this many threads for the server at `host`, until the server reports that it
+ * is done.
+ */
 export async function joinServer(o: {
   host: string;
   port: number;
@@ -231,7 +242,7 @@ export async function joinServer(o: {
   onNews: (text: string) => void;
 }): Promise<JvmRun> {
   const java = await findJava();
-  // A worker has no spec of its own: its server sends it.
+  // A worker stages no spec, because the server sends it.
   const stage = await makeStage({});
   try {
     const { host, port, memoryMb, jar } = o;

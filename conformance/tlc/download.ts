@@ -1,5 +1,7 @@
-// Fetches a file of known hash. Invariants: the target appears only whole and verified, by one rename; an
-// interrupted or refused download leaves nothing under the target's name, and its temporary file is removed.
+// Downloads a file with a known hash.
+//
+// Invariants: the target appears atomically, and only when it is complete and verified. An
+// interrupted or rejected download leaves neither the target nor a temporary file.
 
 import { createHash, randomUUID } from 'node:crypto';
 import { createWriteStream, createReadStream } from 'node:fs';
@@ -9,7 +11,7 @@ import { pipeline } from 'node:stream/promises';
 import { EnvHttpProxyAgent, interceptors, request } from 'undici';
 import { EnvironmentError } from './environmentError.ts';
 
-/** TLC is 2–3 MB; a server that sends more than this does not send TLC. */
+/** TLC is 2–3 MB, so a larger response than this cannot be TLC. */
 export const downloadBytesMax = 64 * 1024 * 1024;
 const redirectsMax = 5;
 const connectMs = 10_000;
@@ -18,7 +20,7 @@ const silenceMs = 30_000;
 const next =
   'Check the network and the proxy settings, or get the jar elsewhere and pass it with --jar.';
 
-/** The sentence for a failed connection: undici hides the reason in `cause` and in codes. */
+/** Describes a failed connection. undici puts the reason in `cause` and in error codes. */
 function reasonOf(error: unknown): string {
   if (error instanceof AggregateError) return error.errors.map(reasonOf).join('; ');
   const { message, code, cause } = error as NodeJS.ErrnoException;
@@ -30,11 +32,11 @@ function failed(url: string, reason: string, cause?: unknown): EnvironmentError 
   return new EnvironmentError('download', `${url}: ${reason}`, next, cause);
 }
 
-/** Counts and hashes what passes; more than the cap is an error. */
-function meter(url: string): { gate: Transform; sha256: () => string; bytes: () => number } {
+/** A pass-through stream that counts and hashes its bytes, and fails if they exceed the limit. */
+function meter(url: string): { stream: Transform; sha256: () => string; bytes: () => number } {
   const hash = createHash('sha256');
   let bytes = 0;
-  const gate = new Transform({
+  const stream = new Transform({
     transform(chunk: Buffer, _encoding, done): void {
       bytes += chunk.length;
       if (bytes > downloadBytesMax) {
@@ -45,7 +47,7 @@ function meter(url: string): { gate: Transform; sha256: () => string; bytes: () 
       done(null, chunk);
     },
   });
-  return { gate, sha256: () => hash.digest('hex'), bytes: () => bytes };
+  return { stream, sha256: () => hash.digest('hex'), bytes: () => bytes };
 }
 
 export async function download(o: {
@@ -67,8 +69,8 @@ export async function download(o: {
       await response.body.dump();
       throw failed(o.url, `the server answered ${response.statusCode}`);
     }
-    const { gate, sha256, bytes } = meter(o.url);
-    await pipeline(response.body, gate, createWriteStream(temporary, { flags: 'wx' }));
+    const { stream, sha256, bytes } = meter(o.url);
+    await pipeline(response.body, stream, createWriteStream(temporary, { flags: 'wx' }));
     const found = sha256();
     const promised = Number(response.headers['content-length'] ?? bytes());
     if (bytes() < promised) throw failed(o.url, `cut short at ${bytes()} of ${promised} bytes`);
@@ -83,8 +85,7 @@ export async function download(o: {
   }
 }
 
-// SHA-256 of files, and the error that shows two of them.
-
+/** The SHA-256 of a file, in hexadecimal. */
 export async function sha256OfFile(path: string): Promise<string> {
   const hash = createHash('sha256');
   await pipeline(createReadStream(path), hash);

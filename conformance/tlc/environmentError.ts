@@ -1,5 +1,7 @@
-// What is wrong with the machine rather than with the spec or the code: no Java, no jar, no network, a full disk.
-// What must hold: every such error has a code one can switch on and says what to do next (exit code 3 of the CLI).
+// An error in the environment rather than in the spec or the code: no Java, no jar, no network or a
+// full disk. The command line exits with code 3.
+//
+// Invariant: every such error has a code that callers can switch on, and tells the user what to do.
 
 export type EnvironmentErrorCode =
   | 'no-java'

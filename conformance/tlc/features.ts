@@ -1,10 +1,11 @@
-// What a TLC can do: the 1.7 series is the base, 1.8 has more. What must hold: nothing is asked of a version that would
-// overlook it in silence.
+// The features that depend on the TLC version. The 1.7 series is the baseline, and 1.8 adds to it.
+//
+// Invariant: a feature is never requested from a version that would silently ignore it.
 
 import type { Jar } from './jar.ts';
 
 interface TlcFeatures {
-  /** ALIAS in a cfg: what a counterexample shows instead of the variables. */
+  /** ALIAS in a cfg: an expression that a counterexample shows instead of the variables. */
   readonly alias: boolean;
   /** POSTCONDITION in a cfg: evaluated once the search has ended. */
   readonly postcondition: boolean;

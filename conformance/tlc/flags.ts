@@ -1,41 +1,44 @@
-// The command line of one TLC run: what Java is told, and what TLC is told. What must hold: nothing the user wrote can
-// be taken for an option, and every file TLC writes lies in the run's own folders.
+// Builds the command line of a TLC run: the JVM's flags and TLC's flags.
+//
+// Invariants: no user input can be interpreted as an option, and TLC writes files only in the run's
+// own folders.
 
 import { join, relative } from 'node:path';
 import { textFlags } from './jvm.ts';
 import type { TlcOptions } from './run.ts';
 import type { Stage } from './stage.ts';
 
-/** Behaviours of a random walk; at least one of `num` and the time limit ends it. */
+/** Generates random behaviours until there are `num` of them or the time limit expires. */
 export interface SimulateMode {
   readonly simulate: {
     readonly num: number;
     readonly depth: number;
     readonly seed: number;
-    /** Keep each behaviour as a file: TlcResult.traceFiles. */
+    /** Saves each behaviour as a file in TlcResult.traceFiles. */
     readonly traces?: boolean;
   };
 }
 
-/** Depth-first search with a bound that grows up to this depth. */
+/** Iterative-deepening depth-first search, up to this depth. */
 export interface DepthFirstMode {
   readonly dfid: number;
 }
 
 export interface Checkpoints {
-  /** Where they are written; it outlives the run. */
+  /** The folder in which checkpoints are written. It outlives the run. */
   readonly folder: string;
   readonly minutes: number;
-  /** The folder of the checkpoint to go on from. */
+  /** The folder of the checkpoint to resume from. */
   readonly recover?: string;
 }
 
 const coverageMinutes = 1_000;
 
 /**
- * How eagerly Java compiles. The light compiler alone is best up to some 150,000 steps; beyond, the heavy one pays, but
- * only for what is truly hot: with its own thresholds it takes the first ten CPU seconds for itself (measured). The light
- * one, too, compiles much that a small model runs a few times: it waits ten times as long as by itself.
+ * JIT thresholds, chosen by measurement. The C1 compiler alone is fastest up to about 150,000
+ * steps. Beyond that C2 pays off, but only for very hot code: with its default thresholds it
+ * consumes the first ten CPU seconds. C1 also compiles much code that a small model runs only a few
+ * times, so its thresholds are ten times the defaults.
  */
 const lightThresholds = [
   '-XX:Tier3InvocationThreshold=2000',
@@ -55,7 +58,10 @@ const reluctantCompiler = [
 const isMany = (workers: TlcOptions['workers']): boolean =>
   workers === 'auto' || (workers ?? 1) > 1;
 
-/** One worker is best served by the serial collector, several by the parallel one (TLC's own advice). */
+/**
+ * One worker runs best with the serial garbage collector, and several with the parallel one, as TLC
+ * recommends.
+ */
 export function jvmFlags(o: TlcOptions, stage: Stage): string[] {
   const many = isMany(o.workers);
   const compiler = o.tiny ? lightCompiler : reluctantCompiler;
@@ -64,7 +70,8 @@ export function jvmFlags(o: TlcOptions, stage: Stage): string[] {
     ...(many ? [] : compiler),
     `-Xmx${o.memoryMb}m`,
     '-Xss8m',
-    // A thread of TLC that dies of memory can leave the others waiting for ever (measured): end at once.
+    // Exit immediately: a TLC thread that runs out of memory was observed to leave the others
+    // waiting forever.
     '-XX:+ExitOnOutOfMemoryError',
     // TLC emits Flight Recorder events. Initializing the unused recorder is a quarter of a short run's CPU time.
     '-Djfr.unsupported.vm=true',
@@ -89,7 +96,8 @@ export function tlcFlags(
     meta,
     '-config',
     `${root}.cfg`,
-    // Zero: none. TLC would otherwise stop every half hour to write what nobody reads.
+    // Zero disables checkpoints. By default TLC would pause every half hour to write one that is
+    // never used.
     '-checkpoint',
     `${checkpoints?.minutes ?? 0}`,
     ...(checkpoints?.recover === undefined ? [] : ['-recover', checkpoints.recover]),
@@ -107,7 +115,8 @@ function modeFlags({ mode }: TlcOptions, stage: Stage): string[] {
   if (typeof mode !== 'object') return ['-fp', '0'];
   if ('dfid' in mode) return ['-fp', '0', '-dfid', `${mode.dfid}`];
   const { num, depth, seed, traces } = mode.simulate;
-  // From where TLC runs: a comma in the way to the temporary folder would end the name.
+  // The path is relative to TLC's working directory, because a comma in the path of the temporary
+  // folder would end the file name.
   const file = traces ? `file=${relative(stage.specs, join(stage.meta, 'trace'))},` : '';
   return ['-simulate', `${file}num=${num}`, '-depth', `${depth}`, '-seed', `${seed}`];
 }

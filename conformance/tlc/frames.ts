@@ -1,27 +1,31 @@
-// The frame reader of TLC's `-tool` output: a line-driven state machine.
+// Splits TLC's `-tool` output into frames, with a line-driven state machine.
 //
-// TLC wraps each message in `@!@!@STARTMSG code:class @!@!@` … `@!@!@ENDMSG code @!@!@`; SANY's lines and the
-// output of PrintT stand unframed between. An exception's text is a message by itself: where an error names one as its
-// reason, it stands framed within the error's frame, begins in the middle of a line, and may have text after it.
-// What must hold: the events do not depend on how the bytes were cut into chunks; every line of the input is in exactly
-// one event; memory is bounded whatever TLC prints.
+// TLC wraps each message in `@!@!@STARTMSG code:class @!@!@` … `@!@!@ENDMSG code @!@!@`. SANY's
+// lines and the output of PrintT appear unframed between the messages. The text of an exception is
+// itself a message. If an error gives an exception as its cause, that frame is nested in the
+// error's frame, starts in the middle of a line, and may be followed by more text.
+//
+// Invariants:
+// - The events do not depend on how the input is split into chunks.
+// - Every input line belongs to exactly one event.
+// - Memory use is bounded, whatever TLC prints.
 
 /** One message of TLC. `severity`: 0 none, 1 error, 2 bug, 3 warning, 4 state. */
 export interface Frame {
   readonly type: 'frame';
   readonly code: number;
   readonly severity: number;
-  /** Its text, that of the messages within it included. */
+  /** The message's text, including that of nested messages. */
   readonly lines: readonly string[];
-  /** The codes of the messages within it: what TLC gives as its reason. */
+  /** The codes of the nested messages, which TLC gives as the cause. */
   readonly reasons: readonly number[];
-  /** False when the output ended, or another message began, before this one was closed. */
+  /** False if the output ended, or another message started, before this message was closed. */
   readonly closed: boolean;
-  /** Lines of the body left out because the frame was larger than frameCharsMax. */
+  /** The number of lines dropped because the frame was larger than frameCharsMax. */
   readonly dropped: number;
 }
 
-/** A line outside every message: SANY's progress and errors, PrintT. */
+/** A line outside any message: SANY's progress and errors, or the output of PrintT. */
 interface PlainLine {
   readonly type: 'line';
   readonly text: string;
@@ -29,10 +33,10 @@ interface PlainLine {
 
 export type FrameEvent = Frame | PlainLine;
 
-/** A longer body is cut; no state of a model one can read comes near. */
+/** A longer body is truncated. No state of a realistic model comes close to this size. */
 const frameCharsMax = 32 * 1024 * 1024;
 
-/** TLC nests one message in another; more than a few come of damaged text. */
+/** TLC nests only a few messages in another. More than this indicates corrupt output. */
 const reasonsMax = 100;
 
 const startMark = '@!@!@STARTMSG ';
@@ -44,9 +48,12 @@ interface OpenFrame {
   readonly severity: number;
   readonly lines: string[];
   readonly reasons: number[];
-  /** Messages within it that have not ended yet, the innermost last. */
+  /** The codes of the nested messages that are still open, innermost last. */
   readonly within: number[];
-  /** What stood on the line before such a message began: its first line goes on from there. */
+  /**
+   * The text that preceded a nested message on its line. The message's first line is appended to
+   * it.
+   */
   begun: string;
   chars: number;
   dropped: number;
@@ -54,14 +61,17 @@ interface OpenFrame {
 
 const stateSeverity = 4;
 
-/** News and states never hold a message: one that begins there means that theirs was cut off. */
+/**
+ * Only errors and warnings contain nested messages. A start marker inside any other frame means
+ * that the frame was truncated.
+ */
 const hasReason = ({ severity }: OpenFrame): boolean => severity > 0 && severity < stateSeverity;
 
 function digits(text: string): number | undefined {
   return /^-?\d{1,9}$/.test(text) ? Number(text) : undefined;
 }
 
-/** `2262:0` of a start line, or undefined when the line is no start line. */
+/** Parses the code and severity of a start line, such as `2262:0`. Undefined for any other line. */
 function startOf(line: string): { code: number; severity: number } | undefined {
   if (!line.startsWith(startMark) || !line.endsWith(tailMark)) return undefined;
   const [codeText, severityText, ...rest] = line
@@ -78,7 +88,9 @@ function endOf(line: string): number | undefined {
   return digits(line.slice(endMark.length, line.length - tailMark.length));
 }
 
-/** The message that begins on a line of another one, and what stands before it there. */
+/**
+ * Parses the start of a nested message, and returns its code and the text before it on the line.
+ */
 function reasonStart(line: string): { code: number; before: string } | undefined {
   const at = line.endsWith(tailMark) ? line.lastIndexOf(startMark) : -1;
   const start = at < 0 ? undefined : startOf(line.slice(at));
@@ -97,12 +109,12 @@ export class FrameReader {
     this.#emit = emit;
   }
 
-  /** Takes the next bytes of the output, cut anywhere. */
+  /** Consumes the next chunk of output, which may be split at any byte. */
   push(chunk: Uint8Array): void {
     this.#take(this.#decoder.decode(chunk, { stream: true }));
   }
 
-  /** The output has ended: hands out what is left, an unclosed message included. */
+  /** Signals the end of the output. Emits any buffered text, including an unclosed message. */
   end(): void {
     this.#take(this.#decoder.decode());
     if (this.#rest !== '') {
@@ -125,7 +137,7 @@ export class FrameReader {
       from = at + 1;
     }
     const rest = from === 0 ? text : text.slice(from);
-    // A line that never ends must not fill the memory: beyond the bound it is handed on in pieces.
+    // To bound memory, a line that exceeds the limit is processed in pieces.
     this.#rest += rest;
     if (this.#rest.length > frameCharsMax) {
       const piece = this.#rest;
@@ -151,7 +163,7 @@ export class FrameReader {
     }
   }
 
-  /** Takes the line if a message within the open one begins or ends there. */
+  /** Consumes the line if a nested message starts or ends on it. Returns whether it did. */
   #reason(open: OpenFrame, line: string): boolean {
     const start = reasonStart(line);
     if (start !== undefined) {

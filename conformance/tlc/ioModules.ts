@@ -1,5 +1,5 @@
-// Stand-ins for the modules through which trace specs read their input. TLC 1.7 has none of them,
-// and almost all of their operators exist only as Java code, so signatures are enough.
+// Stubs for the modules through which trace specs read their input. TLC 1.7 has none of them, and
+// almost all of their operators exist only as Java code, so signatures are enough.
 
 import type { LibraryModule } from './proofLibrary/modules.ts';
 import { placeholderDefinitions } from './placeholders.ts';
@@ -39,5 +39,5 @@ export const ioModules: ReadonlyMap<string, LibraryModule> = new Map([
   ),
 ]);
 
-/** TLC 1.8 has its own. */
+/** The modules that TLC 1.8 provides itself, and that need no stub there. */
 export const rollingModules: readonly string[] = ['Json', 'TLCExt'];

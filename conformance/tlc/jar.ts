@@ -1,6 +1,10 @@
-// Gets the TLC jar: an option, TLA2TOOLS_JAR, the cache, the official release, Maven — in this order.
-// Invariants: the jar that is handed out has a known hash, or the one that the user states. A failed source says why and
-// the next one is tried; two processes never write the cache at once.
+// Locates or downloads the TLC jar. The sources, in order, are the --jar option, TLA2TOOLS_JAR, the
+// cache, the official release and Maven.
+//
+// Invariants:
+// - The returned jar has a known hash, or the hash that the user states.
+// - If a download fails, the reason is recorded and the next source is tried.
+// - Two processes never write the cache at the same time.
 
 import { randomUUID } from 'node:crypto';
 import { copyFile, rm, stat } from 'node:fs/promises';
@@ -12,7 +16,7 @@ import { sha256OfFile, wrongHash } from './download.ts';
 import { EnvironmentError } from './environmentError.ts';
 import { jarHashVariable } from './jarHash.ts';
 
-/** A known jar. A file is called one of these only if its hash matches. */
+/** A known jar. A file is identified as this jar only if its hash matches. */
 export interface JarPin {
   readonly name: string;
   readonly version: string;
@@ -45,29 +49,34 @@ type JarSource = 'option' | 'environment' | 'cache' | 'release' | 'maven';
 export interface Jar {
   readonly path: string;
   readonly version: string;
-  /** A build of the coming 1.8, which can do more than the 1.7 series. */
+  /**
+   * Whether this is a rolling pre-release build of 1.8, which has more features than the 1.7
+   * series.
+   */
   readonly rolling: boolean;
   readonly sha256: string;
   readonly source: JarSource;
-  /** What was tried before, each with its reason; worth showing on a warning line. */
+  /** Notes to show as warnings, such as the sources that failed earlier and why. */
   readonly notes: readonly string[];
 }
 
 export interface JarOptions {
-  /** --jar */
+  /** The path given with --jar. */
   readonly jar?: string;
   readonly environment?: NodeJS.ProcessEnv;
-  /** Instead of the releases page of tlaplus; BISIM_TLC_RELEASES does the same. */
+  /** Replaces the URL of the tlaplus releases page, as BISIM_TLC_RELEASES does. */
   readonly releaseBase?: string;
   readonly signal?: AbortSignal;
-  /** Sources not to be asked, e.g. offline. */
+  /** Sources to skip, for example when offline. */
   readonly skip?: readonly ('release' | 'maven')[];
 }
 
 const pins: readonly JarPin[] = [releasePin, mavenPin];
 const mavenMs = 180_000;
 const lockStaleMs = 30_000;
-/** Another process may be fetching: 20 tries with growing pauses are about two minutes. */
+/**
+ * Another process may be downloading. 20 retries with exponential backoff take about two minutes.
+ */
 const lockRetries = { retries: 20, factor: 1.4, minTimeout: 200, maxTimeout: 10_000 };
 
 const whatToDo = [
@@ -86,7 +95,10 @@ async function isFile(path: string): Promise<boolean> {
   }
 }
 
-/** A jar the user named: one that is known here, or one whose hash they state. Never silently another one. */
+/**
+ * Verifies a jar that the user named. It must be a known jar or match the hash that the user
+ * states. There is no fallback to another jar.
+ */
 async function named(path: string, source: 'option' | 'environment', o: JarOptions): Promise<Jar> {
   const full = resolve(path);
   if (!(await isFile(full))) {
@@ -133,7 +145,7 @@ function pinned({ version, sha256 }: JarPin, rest: Pick<Jar, 'path' | 'source' |
 
 const fileOf = (folder: string, pin: JarPin): string => join(folder, `tlc-${pin.version}.jar`);
 
-/** The cached jar, if its bytes are right. A corrupt one is removed and noted. */
+/** Returns the cached jar if its checksum matches. A corrupt jar is removed, with a note. */
 async function cached(folder: string, notes: string[]): Promise<Jar | undefined> {
   for (const pin of pins) {
     const path = fileOf(folder, pin);
@@ -155,7 +167,8 @@ async function fromRelease(folder: string, o: JarOptions): Promise<Jar> {
   const base = o.releaseBase ?? environment['BISIM_TLC_RELEASES'] ?? releaseBaseUrl;
   const path = fileOf(folder, releasePin);
   const { sha256 } = releasePin;
-  // Loaded where it is needed: what speaks HTTP is a quarter of what a command would wait for.
+  // Imported lazily, because loading the HTTP client would be a quarter of a command's startup
+  // time.
   const { download } = await import('./download.ts');
   await download({ url: `${base}${releasePath}`, target: path, sha256, signal: o.signal });
   return pinned(releasePin, { path, source: 'release', notes: [] });
@@ -197,7 +210,7 @@ async function fromMaven(folder: string, o: JarOptions): Promise<Jar> {
   }
 }
 
-/** The first source that gives a verified jar, under the lock of the cache. */
+/** Downloads a verified jar from the first source that works. The caller holds the cache's lock. */
 async function fetchJar(folder: string, o: JarOptions, notes: string[]): Promise<Jar> {
   const sources = [
     { name: 'release', get: fromRelease },
@@ -205,7 +218,7 @@ async function fetchJar(folder: string, o: JarOptions, notes: string[]): Promise
   ] as const;
   for (const { name, get } of sources) {
     if (o.skip?.includes(name)) {
-      notes.push(`${name}: not asked`);
+      notes.push(`${name}: skipped`);
       continue;
     }
     try {
@@ -237,18 +250,19 @@ export async function getJar(o: JarOptions = {}): Promise<Jar> {
   const first = await cached(folder, notes);
   if (first) return first;
   makeFolder(folder);
-  // Loaded by itself it listens to signals, and a server that imports the toolkit would end by them.
+  // Imported lazily, because the module installs signal handlers on load, which would terminate a
+  // server that imports the toolkit.
   const { lock } = await import('proper-lockfile');
   const release = await lock(folder, { stale: lockStaleMs, retries: lockRetries });
   try {
-    // Another process may have fetched it while this one waited.
+    // Another process may have downloaded the jar while this process waited for the lock.
     return (await cached(folder, notes)) ?? (await fetchJar(folder, o, notes));
   } finally {
     await release();
   }
 }
 
-/** The jar of a run. The run's signal also ends a download. */
+/** Returns the jar for a run. The run's signal also aborts a download. */
 export function jarFor(run: {
   readonly jar?: JarOptions | undefined;
   readonly signal?: AbortSignal | undefined;

@@ -1,4 +1,5 @@
-// What a jar calls itself. Only asked of jars with an unknown hash, which the user named: it runs that jar.
+// Determines a jar's TLC version by running it. Because this executes the jar, callers must verify
+// its hash first.
 
 import { tmpdir } from 'node:os';
 import { findJava } from './java.ts';
@@ -10,14 +11,14 @@ interface JarVersion {
   /** Such as "2.20". */
   readonly number: string;
   readonly line: string;
-  /** A build of the coming 1.8, which rolls on: no hash can be known beforehand. */
+  /** Whether this is a rolling pre-release build of 1.8, whose hash cannot be known in advance. */
   readonly rolling: boolean;
 }
 
 /**
- * Reads "TLC2 Version 2.19 of 08 August 2024 (rev: abc)". Releases of 1.7 have a number and a date, and go on to have
- * them: 2.20, 2.21. Builds of 1.8 had the next number and no date ("2.18 of Day Month 20??"), and have the day they were
- * built as their number since 2026.
+ * Parses a line such as "TLC2 Version 2.19 of 08 August 2024 (rev: abc)". Releases of 1.7 have a
+ * number and a date, as will later ones (2.20, 2.21). Builds of 1.8 used to have the next number
+ * and no date ("2.18 of Day Month 20??"). Since 2026 their number is the build date.
  */
 export function readJarVersion(text: string): JarVersion | undefined {
   const match = /Version (\d+\.\d+\S*)( of [^\n]*)?/.exec(text);
@@ -27,7 +28,7 @@ export function readJarVersion(text: string): JarVersion | undefined {
   return { number, line: match[0].trim(), rolling };
 }
 
-/** Undefined where the file holds no TLC. */
+/** Runs the jar to get its version. Returns undefined if the file does not contain TLC. */
 export async function askJar(
   path: string,
   environment: NodeJS.ProcessEnv,

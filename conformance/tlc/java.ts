@@ -1,5 +1,7 @@
-// Finds Java: JAVA_HOME first, then PATH. What must hold: the Java that is handed out is of a version of at least
-// javaMajorMin, as its installation says in the file `release`, which saves a start, or as it says itself.
+// Finds Java, first in JAVA_HOME and then on PATH.
+//
+// Invariant: the returned Java has at least the major version javaMajorMin. The version is read
+// from the installation's `release` file, which saves a JVM start, or else from `java -version`.
 
 import { execFile } from 'node:child_process';
 import { access, constants, readFile, realpath, stat } from 'node:fs/promises';
@@ -30,7 +32,7 @@ async function isRunnable(path: string): Promise<boolean> {
   }
 }
 
-/** Where a java may stand, in the order asked. */
+/** The possible paths of the java executable, in search order. */
 function candidates(environment: NodeJS.ProcessEnv): string[] {
   const name = process.platform === 'win32' ? 'java.exe' : 'java';
   const home = environment['JAVA_HOME'];
@@ -38,7 +40,7 @@ function candidates(environment: NodeJS.ProcessEnv): string[] {
   return [...(home ? [join(home, 'bin', name)] : []), ...folders.map((f) => join(f, name))];
 }
 
-/** Reads `openjdk version "17.0.15" 2025-04-15`, "1.8.0_392" and "21-ea". */
+/** Parses versions such as `openjdk version "17.0.15" 2025-04-15`, "1.8.0_392" and "21-ea". */
 export function readJavaVersion(text: string): { version: string; major: number } | undefined {
   const version = /version "([^"]+)"/.exec(text)?.[1];
   if (version === undefined) return undefined;
@@ -62,14 +64,17 @@ export function findJava(o: { environment?: NodeJS.ProcessEnv } = {}): Promise<J
   return answer;
 }
 
-/** What the installation says of the Java that it holds; a shim on PATH has none. */
+/**
+ * Reads the installation's `release` file, in the format of `java -version`. A shim on PATH has no
+ * such file.
+ */
 async function releaseAnswer(path: string): Promise<string> {
   const home = dirname(dirname(await realpath(path)));
   const text = await readFile(join(home, 'release'), 'utf8').catch(() => '');
   return text.replace(/^JAVA_VERSION=/m, 'version ');
 }
 
-/** All that Java says, or why it could not be asked. */
+/** The output of `java -version`, or the error message if it could not be run. */
 function versionAnswer(path: string, env: NodeJS.ProcessEnv): Promise<string> {
   return new Promise((settle) => {
     execFile(path, ['-version'], { env, timeout: answerMs }, (error, stdout, stderr) => {

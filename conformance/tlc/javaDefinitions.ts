@@ -1,13 +1,20 @@
-// TLC normally runs Java code for these operators of the CommunityModules. Their published TLA+
-// definitions give other results (the order of a fold, the index within a subsequence) or cannot be
-// evaluated on real data. The staged modules get definitions that compute what the Java code does.
+// Replacement definitions for operators of the CommunityModules that TLC normally runs as Java
+// code. Their published TLA+ definitions give different results (the order of a fold, the index
+// within a subsequence) or cannot be evaluated on real data. The staged modules get definitions
+// that compute the same results as the Java code.
 
 import { withoutComments } from '../sources/specText.ts';
 
-/** Replaces `$` below. TLC orders strings by their first token, so common words would affect CHOOSE. */
+/**
+ * Replaces `$` below. TLC orders strings by their first occurrence as a token, so common words
+ * would affect CHOOSE.
+ */
 export const replacementPrefix = 'Bisim_';
 
-/** Matches the start of the published body: a user's own definition of the same name is left alone. */
+/**
+ * The pattern matches the start of the published body, so a user's own definition of the same name
+ * is not replaced.
+ */
 type Replacement = readonly [published: RegExp, definition: string];
 
 const tla = String.raw;
@@ -24,7 +31,10 @@ const foldOver = (set: string, base: string, step: string): string => tla`
         IN ${strictLet('$to', tla`<<$rest \ {$x}, ${step}>>`, '$fold($to[1], $to[2])')}
   IN $fold(${set}, ${base})`;
 
-/** The first of `count` indexes whose element passes `$test`, or 0. `index` is the one after `$k` others. */
+/**
+ * The first of `count` indexes whose element passes `$test`, or 0. `index` is the expression for
+ * the index at offset `$k`.
+ */
 const select = (count: string, index: string): string => tla`
   LET $count == ${count}
       $k == CHOOSE $k \in 0..$count : IF $k = $count THEN TRUE ELSE $test($seq[${index}])
@@ -76,7 +86,7 @@ const graphOperators = (edge: string): Replacement[] => [
 const oneLine = (definition: string): string =>
   definition.replace(/\s+/g, ' ').replaceAll('$', replacementPrefix);
 
-/** Also used by the stand-in for the module Functions. */
+/** Also used by the stub for the module Functions. */
 export const functionFolds: readonly string[] = [
   `FoldFunctionOnSet($op(_, _), $base, $fn, $keys) == ${foldOver('$keys', '$base', '$op($fn[$x], $acc)')}`,
   `FoldFunction($op(_, _), $base, $fn) == ${foldOver('DOMAIN $fn', '$base', '$op($fn[$x], $acc)')}`,
@@ -167,7 +177,10 @@ const replacements = new Map<string, readonly Replacement[]>(
 
 export const replacedModules: readonly string[] = [...replacements.keys()];
 
-/** The published definition stays under another name, so that every line keeps its number. */
+/**
+ * Inserts the replacements into a module. Each published definition stays under another name, so
+ * that every line keeps its number.
+ */
 export function withJavaDefinitions(module: string, source: string): string {
   return (replacements.get(module) ?? []).reduce((text, [published, definition]) => {
     const name = definition.slice(0, definition.indexOf('('));

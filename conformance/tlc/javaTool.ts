@@ -1,4 +1,7 @@
-/** Runs a short-lived tool of TLC's jar, such as SANY or the PlusCal translator, in a stage. */
+/**
+ * Runs a short-lived tool of TLC's jar, such as SANY or the PlusCal translator, in a staging
+ * directory.
+ */
 import { classArchive, classPathOf } from './classArchive.ts';
 import { lightCompiler } from './flags.ts';
 import { jarFor, type JarOptions } from './jar.ts';

@@ -1,5 +1,7 @@
-// Runs one JVM to its end: its own process group, a time limit, an abort signal, its output handed on as it comes.
-// What must hold: when the promise settles, no process of the group is left.
+// Runs one JVM to completion in its own process group, with a time limit and an abort signal, and
+// streams its output to the caller.
+//
+// Invariant: when the promise settles, no process of the group is left.
 
 import { spawn, type ChildProcess } from 'node:child_process';
 import { guard, killGroup } from './children.ts';
@@ -11,7 +13,7 @@ type JvmEnd = 'exited' | 'timeout' | 'aborted' | 'stopped';
 export interface JvmRun {
   readonly end: JvmEnd;
   readonly exitCode: number | undefined;
-  /** The signal that terminated it, if any. */
+  /** The signal that terminated the JVM, if any. */
   readonly signal?: NodeJS.Signals | null;
   readonly seconds: number;
   /** The last stderrCharsMax characters of the error output. */
@@ -19,8 +21,8 @@ export interface JvmRun {
 }
 
 /**
- * Text and numbers as they are read here, whatever the machine's language: TLC prints its counts as the locale has them,
- * and Java 19 and later choose the encoding of what they print by themselves.
+ * Flags that fix the locale and encoding of the output. TLC formats its counts according to the
+ * locale, and Java 19 and later choose their own encoding for stdout.
  */
 export const textFlags: readonly string[] = [
   '-Dfile.encoding=UTF-8',
@@ -34,20 +36,23 @@ const stderrCharsMax = 64 * 1024;
 export interface JvmOptions {
   readonly java: string;
   readonly args: readonly string[];
-  /** Where it runs. */
+  /** The JVM's working directory. */
   readonly cwd: string;
-  /** Removed if this process is ended from outside. */
+  /** A folder to remove if this process is terminated during the run. */
   readonly folder: string;
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
   readonly onStdout: (chunk: Uint8Array) => void;
-  /** Asked after each piece of output: has it done all that it is for? Then it is ended, and counts as exited with 0. */
+  /**
+   * Called after each chunk of output. If it returns true, the JVM is killed and is reported as
+   * having exited with 0.
+   */
   readonly isDone?: () => boolean;
-  /** Called once with a function that ends the run early. */
+  /** Called once with a function that stops the run early. */
   readonly onStart?: (stop: () => void) => void;
 }
 
-/** What JAVA_TOOL_OPTIONS and its like would change behind the caller's back is left out. */
+/** Omits JAVA_TOOL_OPTIONS and similar variables, which would silently change the JVM's flags. */
 function cleanEnvironment(): NodeJS.ProcessEnv {
   const { JAVA_TOOL_OPTIONS: _a, _JAVA_OPTIONS: _b, JDK_JAVA_OPTIONS: _c, ...rest } = process.env;
   return rest;
@@ -100,7 +105,10 @@ export async function runJvm(o: JvmOptions): Promise<JvmRun> {
   }
 }
 
-/** Its exit code once its output has ended, undefined where a signal ended it; or why it did not start. */
+/**
+ * Resolves to the exit code once the output has closed, to undefined if a signal terminated the
+ * child, or to the error if it did not start.
+ */
 function endOf(child: ChildProcess): Promise<number | undefined | Error> {
   return new Promise((settle) => {
     child.once('error', (error) => child.pid === undefined && settle(error));

@@ -41,7 +41,7 @@ const op = {
   new: 0xbb,
   athrow: 0xbf,
 };
-/** Enough for every method above. */
+/** The maximum stack depth and number of locals, which suffice for every method above. */
 const frame = { stack: 2, locals: 3 };
 
 type Bytes = readonly number[];

@@ -56,7 +56,7 @@ const limits: readonly (readonly [RegExp, string])[] = [
   ],
 ];
 
-/** The next step for such an error; undefined for any other message. */
+/** Returns a hint for such an error, or undefined for any other message. */
 export function limitAdvice(message: string): string | undefined {
   const codeUnit = /Lexical error.*Encountered: "[^"]*" \((\d+)\)/.exec(message)?.[1];
   if (codeUnit !== undefined && unicodeOperator.test(String.fromCharCode(Number(codeUnit)))) {

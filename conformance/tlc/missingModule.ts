@@ -1,10 +1,11 @@
-// The next step when a spec imports a module that is missing. A module of a known collection is named with it.
+// Hints for a spec that imports a missing module. If the module belongs to a known collection, the
+// hint names the collection.
 
 import { isCommunityModule } from './communityModules.ts';
 
 const ofApalache = new Set(['Apalache', 'Variants', 'Option', 'ApalacheFolds']);
 
-/** Common operators of SequencesExt that its stand-in for the proof library lacks. */
+/** Common operators of SequencesExt that are missing from its stub for the proof library. */
 const sequenceOperator =
   /Unknown operator: `(SetTo(?:Seqs?|SortSeq)|Fold(?:Seq|Left|Right)|FlattenSeq|Select(?:Last)?In(?:Sub)?Seq|RemoveFirst|LongestCommonPrefix|(?:All)?SubSeqs)'/;
 

@@ -6,7 +6,7 @@ import { withoutComments } from '../sources/specText.ts';
 import { replacedModules, withJavaDefinitions } from './javaDefinitions.ts';
 import type { TlcReading } from './result.ts';
 
-/** By module, each operator with its number of parameters. */
+/** The arity of each placeholder operator, by module. */
 const placeholders = new Map<string, Readonly<Record<string, number>>>(
   Object.entries({
     CSV: { CSVRead: 3, CSVRecords: 1, CSVWrite: 3, CSVWriteRecord: 4 },
@@ -46,7 +46,7 @@ const placeholders = new Map<string, Readonly<Record<string, number>>>(
       ToTrace: 1,
       Trace: 0,
     },
-    // Its definition searches all sequences over the log.
+    // Its TLA+ definition is unusable, because it searches all sequences over the log.
     VectorClocks: { CausalOrder: 4 },
   }),
 );
@@ -72,7 +72,10 @@ export const placeholderDefinitions = (module: string): string[] =>
     return `${name}${params && `(${params})`} == ${guard(module, name)} FALSE`;
   });
 
-/** Gives a guarded operator of at most one parameter a value in some cases. */
+/**
+ * Makes a guarded operator with at most one parameter return a value in the given cases, instead of
+ * failing.
+ */
 export function withKnownCases(
   text: string,
   name: string,
@@ -90,7 +93,10 @@ export function withKnownCases(
 /** The modules that `guardPlaceholders` may change. */
 export const guardedModules: readonly string[] = [...placeholders.keys(), ...replacedModules];
 
-/** Keeps every line number. */
+/**
+ * Makes each placeholder of a module fail with its name, or inserts the module's replacement
+ * definitions. Line numbers are preserved.
+ */
 export function guardPlaceholders(module: string, text: string): string {
   const names = placeholders.get(module);
   if (names === undefined) return withJavaDefinitions(module, text);
@@ -105,13 +111,16 @@ export function guardPlaceholders(module: string, text: string): string {
   });
 }
 
-/** The operator, as "CSVRead of module CSV", whose guard this text quotes. */
+/** Returns the operator whose guard this text quotes, in the form "CSVRead of module CSV". */
 function missingJavaCode(text: string): string | undefined {
   if (!text.includes(mark)) return undefined;
   return new RegExp(String.raw`\b(\w+ of module \w+), ${mark}`).exec(text)?.[1];
 }
 
-/** A run that stopped at a placeholder is inconclusive: the spec is not wrong. */
+/**
+ * Makes a run that stopped at a placeholder inconclusive, because the spec is not at fault.
+ * Undefined for any other run.
+ */
 export function stoppedAtPlaceholder(reading: TlcReading): TlcReading | undefined {
   const operator = missingJavaCode(reading.message ?? '');
   if (operator === undefined) return undefined;

@@ -1,5 +1,10 @@
-// Turns TLC's messages into a result, one at a time. Invariants: `ok` only if TLC itself said that no error was
-// found (or a simulation ended without one); the first error decides the kind; what is kept is bounded.
+// Parses TLC's messages incrementally into a result.
+//
+// Invariants:
+// - The verdict is `ok` only if TLC reported that it found no error, or a simulation ended without
+//   one.
+// - The first error determines the kind.
+// - Memory use is bounded.
 
 import { code, meaningOf, meaningOfExit, type Meaning } from './codes.ts';
 import type { Frame, FrameEvent } from './frames.ts';
@@ -15,12 +20,12 @@ import {
 } from './result.ts';
 import { SanyMessages } from './sanyMessages.ts';
 
-/** A spec that prints without end must not fill the memory: later lines are dropped, and that is said. */
+/** Bounds memory if a spec prints endlessly. Later lines are dropped with a warning. */
 const printLinesMax = 200_000;
 
 /**
- * An integer with the separators of Java's locale. It never begins within a number, since a line of
- * digits would then take quadratic time.
+ * An integer with the separators of Java's locale. A match never starts inside a number, because a
+ * line of digits would then take quadratic time.
  */
 const number = "(?<!\\d)(-?\\d[\\d.,'’\\u00a0\\u202f]{0,26})";
 const integer = (text: string | undefined): number =>
@@ -35,7 +40,10 @@ const twoInit = new RegExp(
 );
 const depthWords = new RegExp(`search is ${number}`);
 const computed = new RegExp(`^Computed ${number}`);
-/** `The number of states generated: 4` at the end of a walk, `4 states generated` before. */
+/**
+ * Matches `4 states generated` during a simulation, and `The number of states generated: 4` at its
+ * end.
+ */
 const walked = new RegExp(`${number} states|states generated: ${number}`);
 const level = new RegExp(`^Starting level ${number}`);
 const progress = new RegExp(`^Progress\\(${number}\\)`);
@@ -46,7 +54,10 @@ export class TlcReader {
   readonly #coverage = new CoverageReader();
   readonly #violations = new Violations();
   readonly #prints: string[] = [];
-  /** Before TLC says its version, Java itself speaks: a heap it cannot have, a class it cannot find. */
+  /**
+   * Output before TLC's version line comes from the JVM, such as errors about the heap size or a
+   * missing class.
+   */
   readonly #before: string[] = [];
   readonly #warnings: string[] = [];
   readonly #sany = new SanyMessages();
@@ -78,12 +89,14 @@ export class TlcReader {
     else this.#takeNews(event);
   }
 
-  /** TLC found no error, and has said its last word: what is left of it is the end of the JVM. */
+  /** Whether TLC has finished without an error, so that only the JVM's shutdown remains. */
   get concluded(): boolean {
     return this.#succeeded && this.#finished && this.#violations.first === undefined;
   }
 
-  /** The result once the output has ended. `exitCode` is undefined when the run was killed. */
+  /**
+   * Returns the result after the output has ended. `exitCode` is undefined if the run was killed.
+   */
   finish(exitCode: number | undefined): TlcReading {
     const { first } = this.#violations;
     const end = first ?? this.#end(exitCode);
@@ -114,7 +127,9 @@ export class TlcReader {
     };
   }
 
-  /** Without an error message: what the exit code, or Java itself, says. */
+  /**
+   * Derives the outcome of a run without an error message from the exit code and the JVM's output.
+   */
   #end(exitCode: number | undefined): {
     meaning: Meaning | { verdict: 'ok'; kind?: never };
     message?: string;
@@ -135,13 +150,13 @@ export class TlcReader {
     return { meaning, message };
   }
 
-  /** The distributed server says no more of a success than that its work is done. */
+  /** The distributed server prints no success message. It only reports that its work is done. */
   #isServed(): boolean {
     return this.#served && this.#counts.distinct > 0 && this.#counts.queue === 0;
   }
 
   #print(text: string): void {
-    // The distributed server says it without a frame.
+    // The distributed server prints its version outside a frame.
     const served = /^TLC2 TLC Server Version (\S+)/.exec(text)?.[1];
     const lines = this.#version === '' ? this.#before : this.#prints;
     if (served !== undefined && this.#version === '') this.#version = served;
@@ -168,7 +183,7 @@ export class TlcReader {
       return;
     }
     if (frame.code === code.traceHead && !first) {
-      // The distributed server shows a behaviour without a word of what is wrong with it.
+      // The distributed server prints a counterexample without saying which property it violates.
       const message = 'A worker found a behaviour that the spec forbids.';
       this.#violations.add(findingOf({ verdict: 'violation', kind: 'invariant' }, message));
       return;
@@ -182,10 +197,11 @@ export class TlcReader {
     if (!first || (first.meaning.verdict === 'violation' && meaning.verdict === 'violation')) {
       this.#violations.add(finding);
     } else if (meaning.verdict === 'unknown') {
-      // Running out of memory or disk overrides what TLC makes of it afterwards, and before.
+      // Running out of memory or disk space overrides the errors that TLC reports before and after
+      // it.
       this.#violations.override(finding);
     } else if (first.meaning.verdict === 'violation') {
-      // Such as why there is no behaviour to a violation.
+      // An error after a violation, such as the reason why it has no trace, becomes a warning.
       this.#warnings.push(message);
     } else {
       first.location ??= location;
@@ -226,7 +242,8 @@ export class TlcReader {
         break;
       case code.finished:
         this.#finished = true;
-        // The shortest simulations end before TLC's reporter says a word of them: one in ten (measured on 2.18).
+        // One in ten very short simulations ends before TLC prints any statistics (measured on
+        // 2.18).
         if (this.#simulating && this.#counts.initial > 0) this.#simulated = true;
         break;
       case code.simulationProgress:
@@ -285,7 +302,7 @@ export class TlcReader {
     if (!match) return;
     this.#counts.generated = integer(match[1]);
     this.#counts.distinct = integer(match[2]);
-    // A depth-first search keeps no queue: TLC says -1.
+    // A depth-first search has no queue, and TLC reports its size as -1.
     this.#counts.queue = Math.max(0, integer(match[3]));
   }
 
@@ -295,7 +312,10 @@ export class TlcReader {
   }
 }
 
-/** The innermost of `0. Line 39, column 3 to line 43, column 21 in Voting`. */
+/**
+ * The innermost location in a list of lines such as `0. Line 39, column 3 to line 43, column 21 in
+ * Voting`.
+ */
 function nestedPlace(lines: readonly string[]): TlcLocation | undefined {
   const match = lines
     .map((line) => /^\d+\. Line (\d+), column (\d+) to line \d+, column \d+ in (\S+)$/.exec(line))
@@ -305,7 +325,10 @@ function nestedPlace(lines: readonly string[]): TlcLocation | undefined {
   return { file: `${match[3]}.tla`, line: Number(match[1]), column: Number(match[2]) };
 }
 
-/** TLC tells some errors twice, the second time with more around them. */
+/**
+ * Joins two messages without repetition. TLC reports some errors twice, the second time with more
+ * context.
+ */
 function both(first: string, second: string): string {
   if (second.includes(first)) return second;
   return first.includes(second) ? first : `${first}\n${second}`;
@@ -321,11 +344,12 @@ function propertyOf(text: string): string | undefined {
   return match?.[1];
 }
 
-// The errors of one run as TLC reports them, each with the behaviour that follows it. Invariants: the first error
-// is the run's; with -continue TLC reports one property many times, of which the first, shortest behaviour is kept.
+// Collects the errors of one run, each with the trace that TLC prints after it. Invariants: the
+// first error determines the run's result. With -continue TLC reports a property many times, and
+// only its first, shortest trace is retained.
 
 const traceStepsMax = 100_000;
-/** Distinct properties beyond are counted, not kept. */
+/** Violations of further properties are counted, but not retained. */
 const violationsMax = 64;
 
 interface Finding {
@@ -353,7 +377,9 @@ function findingOf(meaning: Meaning, message: string, property?: string): Findin
 class Violations {
   readonly #kept: Finding[] = [];
   readonly #seen = new Set<string>();
-  /** States of a repeated violation go nowhere. */
+  /**
+   * The finding that receives the next states. It is discarded if it repeats an earlier violation.
+   */
   #current: Finding | undefined;
   #count = 0;
 
@@ -365,7 +391,10 @@ class Violations {
     return this.#count;
   }
 
-  /** What TLC could not finish outranks what it found before. */
+  /**
+   * Replaces all findings with one that makes the run inconclusive. The first finding's trace is
+   * retained.
+   */
   override(finding: Finding): void {
     const trace = this.first?.trace ?? [];
     this.#kept.splice(0, this.#kept.length, { ...finding, trace });
@@ -402,24 +431,30 @@ class Violations {
   }
 }
 
-// What an error message of TLC says: the reason without the words that TLC puts around any exception, the place and the
-// state that it names. Invariants: no word that explains the error is left out.
+// The parsed text of a TLC error: the reason without TLC's boilerplate for exceptions, and the
+// location and state that it names. Invariant: no text that explains the error is omitted.
 
 interface ErrorText {
   readonly message: string;
   readonly location?: TlcLocation;
-  /** The state that TLC was at, where the message itself names it. */
+  /** The state that TLC was evaluating, if the message includes it. */
   readonly state?: Readonly<Record<string, string>>;
 }
 
-/** A frame on Java's stack tells nobody anything of a spec. */
+/** Java stack frames say nothing about the spec. */
 const stackLine = /^\s+at |^\s*\.\.\. \d+ more$/;
 
-/** What stands above a state at the end of a message; the first is about that state alone. */
+/**
+ * The headings that precede a state at the end of a message. The first only introduces the state,
+ * and is removed from the message.
+ */
 const workingOn = 'While working on the initial state:';
 const stateHead = /(?:is violated by the initial state|by the initial predicate):$/;
 
-/** `Evaluating assumption line 4, col 8 to line 4, col 21 of module K failed.` */
+/**
+ * A location within a message: `Evaluating assumption line 4, col 8 to line 4, col 21 of module K
+ * failed.`
+ */
 const placeWithin = /line \d+, col \d+ to line \d+, col \d+ of module \w+/;
 
 function errorText(lines: readonly string[]): ErrorText {
@@ -433,7 +468,10 @@ function errorText(lines: readonly string[]): ErrorText {
   return { message, ...(location ? { location } : {}), ...(hasState ? { state } : {}) };
 }
 
-/** TLC writes null for a variable to which Init gives no value, and does not say so. */
+/**
+ * TLC prints null for a variable that Init does not assign, without explaining it. This adds the
+ * explanation.
+ */
 function withMissing(message: string, state: Readonly<Record<string, string>>): string {
   const missing = Object.keys(state).filter((name) => state[name] === 'null');
   const isSilent = message === 'current state is not a legal state' && missing.length > 0;
@@ -446,17 +484,20 @@ const surprise = [
   'See the User Output or TLC Console for clues to what happened.',
 ];
 const exception = /^The exception was an? (\S+)$/;
-/** TLC's own exceptions: an error of the spec or the cfg, whose reason stands in the exception's text. */
+/** Exceptions that TLC throws for an error in the spec or the cfg. Their text gives the reason. */
 const ofTheSpec =
   /^(?:java\.lang\.RuntimeException|tlc2\.tool\.(?:Eval|ConfigFile)Exception|util\.Assert\$\w+)$/;
 
-/** TLC's own words for it, which it keeps to itself where the exception has no text. */
+/** TLC's own explanation of a stack overflow, which it omits if the exception has no text. */
 const overflow =
   'This was a Java StackOverflowError. It was probably the result of an incorrect recursive function definition ' +
   'that caused TLC to enter an infinite loop when trying to compute the function or its application to an element ' +
   'in its putative domain.';
 
-/** The reason, then what TLC was doing. An exception that is none of the spec stays as TLC tells it. */
+/**
+ * Reorders a message to give the reason first, and then what TLC was doing. An exception that is
+ * not caused by the spec is left unchanged.
+ */
 function reasonFirst(lines: readonly string[]): readonly string[] {
   const at = lines[0] === surprise[0] ? lines.findIndex((line) => exception.test(line)) : -1;
   const name = exception.exec(lines[at] ?? '')?.[1];
@@ -469,13 +510,13 @@ function reasonFirst(lines: readonly string[]): readonly string[] {
   return isTold ? [...reason, ...doing] : lines;
 }
 
-// Reads the states and headers TLC prints in a counterexample. Invariants: a value is kept as TLC printed it,
-// however many lines it wraps over.
+// The following functions parse the states and headers of a counterexample. Invariant: a value is
+// retained exactly as TLC printed it, even if it spans several lines.
 
 /** `x = 0` or `/\ x = 0` at the start of a line; continuation lines of a wrapped value never look like this. */
 const conjunct = /^(?:\/\\ )?([A-Za-z0-9_!]+) = ?(.*)$/;
 
-/** The variables of a printed state. A state of one variable has no `/\`. */
+/** Parses the variables of a printed state. A state with one variable has no `/\`. */
 function readState(lines: readonly string[]): Record<string, string> {
   const state: Record<string, string> = Object.create(null) as Record<string, string>;
   const bulleted = lines.some((line) => line.startsWith('/\\ '));
@@ -495,7 +536,7 @@ function readState(lines: readonly string[]): Record<string, string> {
 
 const place = /line (\d+), col (\d+) to line \d+, col \d+ of module (\S+?)>?$/;
 
-/** `line 7, col 8 to line 7, col 49 of module K` */
+/** Parses a location such as `line 7, col 8 to line 7, col 49 of module K`. */
 function readPlace(text: string): TlcLocation | undefined {
   const match = place.exec(text);
   if (!match) return undefined;
@@ -508,7 +549,10 @@ interface StepHeader {
   readonly location?: TlcLocation;
 }
 
-/** `2: <Inc line 7, col 8 to line 7, col 49 of module K>` and `1: <Initial predicate>`. */
+/**
+ * Parses a header such as `2: <Inc line 7, col 8 to line 7, col 49 of module K>` or `1: <Initial
+ * predicate>`.
+ */
 function readHeader(line: string): StepHeader | undefined {
   const match = /^(\d+): ?(.*)$/.exec(line);
   if (!match) return undefined;
@@ -522,7 +566,7 @@ function readHeader(line: string): StepHeader | undefined {
   };
 }
 
-/** A state message: its header line, then the state. */
+/** Parses a state message: its header line, then the state. */
 function readStep(lines: readonly string[]): TlcTraceStep | undefined {
   const header = readHeader(lines[0] ?? '');
   if (!header) return undefined;
@@ -530,17 +574,24 @@ function readStep(lines: readonly string[]): TlcTraceStep | undefined {
   return { ...rest, state: readState(lines.slice(1)) };
 }
 
-// Collects TLC's coverage statistics. Invariants: TLC repeats them while it runs, and the last whole ones count; an
-// action that is a disjunction has a message for each part, and an operator for each of its uses: they are added up.
+// Collects TLC's coverage statistics. Invariants: TLC prints them repeatedly, and the last complete
+// set is used. TLC prints a message for each disjunct of an action and for each use of an operator,
+// and their counts are summed.
 
-/** A spec has a few thousand expressions; more than this is no spec. */
+/** Bounds memory. A real spec has a few thousand expressions. */
 const expressionsMax = 100_000;
 
-/** The brackets after the name hold the parameters, those after the module the part's own place. */
+/**
+ * The parentheses after the name hold the parameters, and those after the module hold the
+ * disjunct's location.
+ */
 const actionRow = new RegExp(
   `^<([^\\s(]+)(?:\\(.*\\))? (line [^>]*?)(?: \\([\\d ]*\\))?>: ${number}:${number}`,
 );
-/** `  ||line 7, col 6 to line 7, col 10 of module K: 18`, with `: 18:36` where TLC tells the cost. */
+/**
+ * `  ||line 7, col 6 to line 7, col 10 of module K: 18`, with `: 18:36` if TLC also reports the
+ * cost.
+ */
 const expressionRow = new RegExp(`^\\s*(\\|*)(line .*?): ${number}(?::${number})?\\s*$`);
 
 interface Statistics {
@@ -554,14 +605,14 @@ class CoverageReader {
   #now = noStatistics();
   #whole: Statistics | undefined;
 
-  /** False for messages that are none of coverage. */
+  /** Consumes a coverage message. Returns false for any other message. */
   take(messageCode: number, text: string): boolean {
     switch (messageCode) {
       case code.coverageStart:
         this.#now = noStatistics();
         return true;
       case code.coverageEnd:
-      case code.coverageEndDear:
+      case code.coverageEndWithOverhead:
         this.#whole = this.#now;
         return true;
       case code.coverageAction:

@@ -1,4 +1,4 @@
-// What one run of TLC came to, as data.
+// The types that describe the result of a TLC run.
 
 export type TlcVerdict = 'ok' | 'violation' | 'error' | 'unknown';
 
@@ -16,9 +16,9 @@ export type TlcKind =
   | 'timeout'
   | 'memory'
   | 'disk'
-  /** Init is true nowhere: a pass would be one of nothing. */
+  /** No state satisfies Init, so a pass would be vacuous. */
   | 'empty'
-  /** TLC claims a violation that the behaviour it shows does not bear out. */
+  /** TLC reports a violation that its own counterexample does not confirm. */
   | 'doubtful'
   /** TLC and the engine give different results. */
   | 'disagreement'
@@ -28,18 +28,18 @@ export type TlcKind =
   | 'crash';
 
 export interface TlcLocation {
-  /** The module's name; its file is that name with .tla. */
+  /** The module's file name, such as `Voting.tla`. */
   readonly file: string;
   readonly line: number;
   readonly column: number;
 }
 
 export interface TlcTraceStep {
-  /** The action that led here, as TLC names it; absent for the initial state. */
+  /** The action that led to this state, as TLC names it. Absent for the initial state. */
   readonly action?: string;
-  /** Its arguments as TLA+ text, where the run was made with named arguments. */
+  /** The action's arguments as TLA+ text, if they are known. */
   readonly args?: readonly string[];
-  /** Messages that it needs and leaves where they are, where somebody asked. */
+  /** The messages that the step needs but does not consume, if they were computed. */
   readonly reads?: readonly string[];
   readonly location?: TlcLocation;
   /** Each variable's value as TLA+ text. */
@@ -54,18 +54,18 @@ export interface TlcCoverage {
   readonly location: TlcLocation;
   readonly distinct: number;
   readonly generated: number;
-  /** The initial predicate, which is no action. */
+  /** Set for the initial predicate, which is not an action. */
   readonly initial?: true;
 }
 
-/** How often an expression was evaluated; `depth` is its place in the tree of expressions. */
+/** How often an expression was evaluated. `depth` is its depth in the expression tree. */
 export interface TlcExpression {
   readonly location: TlcLocation;
   readonly depth: number;
   readonly count: number;
 }
 
-/** A violation after the first one, of a run that goes on after violations. */
+/** A violation after the first, in a run that continues after violations. */
 export interface TlcViolation {
   readonly kind: TlcKind;
   readonly property?: string;
@@ -74,7 +74,7 @@ export interface TlcViolation {
 }
 
 export interface TlcProgress {
-  /** What TLC is at; distinct and queue are unknown (-1) in a simulation. */
+  /** TLC's current phase. In a simulation, `distinct` and `queue` are not counted, and stay 0. */
   readonly phase: 'search' | 'liveness' | 'simulation';
   readonly depth: number;
   readonly generated: number;
@@ -93,24 +93,29 @@ export interface TlcReading {
   readonly queue: number;
   readonly depth: number;
   readonly initial: number;
-  /** The same with those that Init gives more than once. */
+  /** The number of initial states generated, including duplicates. */
   readonly initialGenerated: number;
   readonly coverage: readonly TlcCoverage[];
-  /** By expression, in the order of the spec; empty without coverage. */
+  /**
+   * The coverage of each expression, in the order of the spec. Empty unless coverage was requested.
+   */
   readonly expressions: readonly TlcExpression[];
-  /** Other properties found violated, where the run went on after the first. */
+  /** Violations of other properties, if the run continued after the first. */
   readonly further: readonly TlcViolation[];
-  /** How many violations were reported in all, those of one property over and over included. */
+  /** The total number of violations reported, including repeated violations of one property. */
   readonly violations: number;
   readonly trace?: readonly TlcTraceStep[];
-  /** The end of a liveness counterexample: it stays for ever, or goes back to this state of the trace (from 1). */
+  /**
+   * How a liveness counterexample ends: it stutters forever, or loops back to the state with this
+   * one-based index.
+   */
   readonly lasso?: 'stuttering' | number;
-  /** The step from the trace's last state back to that one. */
+  /** The step from the trace's last state back to the state that `lasso` names. */
   readonly back?: Pick<TlcTraceStep, 'action' | 'args'>;
-  /** Lines outside TLC's messages, SANY's left out: what the spec printed. */
+  /** The output of the spec: all lines outside TLC's messages, except SANY's. */
   readonly prints: readonly string[];
   readonly warnings: readonly string[];
-  /** The version line's number, such as "2.19"; empty when TLC never said it. */
+  /** TLC's version number, such as "2.19". Empty if TLC did not print it. */
   readonly version: string;
 }
 
@@ -122,7 +127,9 @@ export interface TlcResult extends TlcReading {
   readonly command: readonly string[];
   /** Number of worker threads, unless the run was distributed. */
   readonly workers?: number | 'auto';
-  /** Files TLC wrote in simulation with traces, by name; empty otherwise. */
+  /**
+   * The trace files that a simulation wrote, sorted by name. Empty unless traces were requested.
+   */
   readonly traceFiles: readonly { readonly name: string; readonly bytes: Uint8Array }[];
 }
 

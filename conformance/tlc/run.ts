@@ -1,4 +1,5 @@
-// Runs TLC once in its own staged folders, under time and memory limits, and parses its output.
+// Runs TLC once in its own staging directory, under time and memory limits, and parses its output.
+//
 // Invariants: the verdict is TLC's own, and no process or folder outlives the run.
 
 import { open, readdir, readFile, statfs, writeFile, type FileHandle } from 'node:fs/promises';
@@ -29,8 +30,8 @@ import { makeStage, type GeneratedModule, type Stage } from './stage.ts';
 import { withStringOrder } from './stringOrder/internOrder.ts';
 import { moduleTexts, specOrder } from './stringOrder/specOrder.ts';
 
-// Reads the state graph from a regular file while TLC writes it. A named pipe would save the disk space, but Windows
-// has no mkfifo, and on macOS Node never reports the end of one.
+// The state graph is read from a regular file while TLC writes it. A named pipe would save the disk
+// space, but Windows has no mkfifo, and on macOS Node never reports the end of a pipe.
 
 const chunkBytes = 256 * 1024;
 const pollMs = 20;
@@ -39,14 +40,14 @@ const reserveBytes = 64 * 1024 * 1024;
 interface DumpOptions {
   readonly path: string;
   readonly read: (stream: AsyncIterable<Uint8Array>) => Promise<void>;
-  /** Like `signal`, this also limits the reading of what is left after TLC exits. */
+  /** Like `signal`, this also limits reading the rest of the file after TLC exits. */
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
 }
 
 interface DumpedRun {
   readonly ended: JvmRun;
-  /** What the reader threw. */
+  /** Set if the reader threw an error. */
   readonly failure?: { readonly error: unknown } | undefined;
 }
 
@@ -156,7 +157,7 @@ export interface TlcOptions {
   readonly jar?: JarOptions;
 }
 
-/** What the exit of the process adds to TLC's output. */
+/** Adjusts TLC's parsed output according to how the process exited. */
 export function afterEnd(
   reading: TlcReading,
   run: JvmRun,
@@ -185,7 +186,10 @@ export function afterEnd(
   return { ...reading, message: `${reading.message ?? ''} ${firstWords(stderr)}`.trim() };
 }
 
-/** A cfg that does not parse ends in a Java stack trace on the error output: its message is enough. */
+/**
+ * Summarizes stderr without stack frames. A cfg that does not parse causes a Java stack trace, of
+ * which only the message is useful.
+ */
 function firstWords(stderr: string): string {
   const lines = stderr.split('\n').filter((line) => !/^\s*(at |$|@!@!@)/.test(line));
   return lines.slice(0, 6).join(' ').slice(0, 1_000);
@@ -202,7 +206,10 @@ async function traceFiles(o: TlcOptions, stage: Stage): Promise<TlcResult['trace
   return files;
 }
 
-/** A result instead of a run in which TLC could write a file or start a program without permission. */
+/**
+ * Returns an inconclusive result if TLC could write a file or start a program without permission,
+ * in which case it must not run.
+ */
 export function refusedForSideEffects(o: TlcOptions, cfg: string, jar: Jar): TlcResult | undefined {
   if (o.allowOverrides || !hasIoCode(jar)) return undefined;
   const operator = usedOperator(
@@ -225,14 +232,15 @@ export async function runTlc(o: TlcOptions): Promise<TlcResult> {
   const stage = await makeStage(o, jar);
   try {
     const root = o.root ?? basename(o.module, '.tla');
-    // The words of a generated root module would change the order of strings, and with it CHOOSE.
+    // The identifiers of a generated root module would change TLC's order of strings, and therefore
+    // the results of CHOOSE.
     const ordered = o.root === undefined ? cfg : withStringOrder(cfg, specOrder(o, cfg, jar));
     await writeFile(join(stage.specs, `${root}.cfg`), cfgForJar(ordered, jar));
-    // Java cannot archive a class path that includes a folder, as that of overrides does.
+    // Java cannot archive a class path that includes a folder, which overrides require.
     const archive = o.allowOverrides
       ? noArchive
       : await classArchive({ jar, java, folder: stage.folder, write: true });
-    // Overrides beside the spec come first, so that they win.
+    // Overrides next to the spec come first, so that they take precedence.
     const classPath = [...stage.jars, await classPathOf(jar, stage.folder)].join(delimiter);
     return await runStaged(o, { jar, java: java.path, stage, root, archive, classPath });
   } finally {
@@ -250,14 +258,14 @@ interface Staged {
 }
 
 /**
- * Usually the JVM is killed once TLC has concluded. But Java writes the archive as it exits, user
- * code may do anything then, and TLC 1.8 has final checks.
+ * The JVM is usually killed as soon as TLC has concluded. It must exit by itself if it writes the
+ * archive on exit, if user code may run then, or if it is TLC 1.8, which has final checks.
  */
 function needsItsEnd({ allowOverrides }: TlcOptions, { archive, jar }: Staged): boolean {
   return archive.writes || allowOverrides === true || jar.rolling;
 }
 
-/** The JVM failed by itself, as opposed to being killed: it exits with 1 or aborts. */
+/** Whether the JVM failed by itself instead of being killed: it exits with 1 or aborts. */
 function hasJvmFailed({ end, exitCode, signal }: JvmRun): boolean {
   return end === 'exited' && (exitCode === 1 || signal === 'SIGABRT');
 }

@@ -1,4 +1,5 @@
-// Collects SANY's unframed lines and finds the first problem in them: file, line, column and SANY's own words.
+// Collects SANY's unframed output and extracts the first error from it, with its location and
+// message.
 
 import type { TlcLocation } from './result.ts';
 
@@ -27,19 +28,22 @@ export class SanyMessages {
     return this.#warnings.read();
   }
 
-  /** What SANY found, or undefined when it said nothing wrong. */
+  /** The first error that SANY reported, or undefined if there is none. */
   problem(): SanyProblem | undefined {
     return this.#syntax() ?? this.#semantic() ?? this.#other();
   }
 
-  /** `***Parse Error***`, `Was expecting …`, `Encountered "1" at line 5, column 20 and token "+"`. */
+  /**
+   * Parses a syntax error: `***Parse Error***`, `Was expecting …`, `Encountered "1" at line 5,
+   * column 20 and token "+"`.
+   */
   #syntax(): SanyProblem | undefined {
     const at = this.#lines.findIndex((line) => line.startsWith('***Parse Error***'));
     if (at < 0) return this.#lexical();
     const words: string[] = [];
     for (const line of this.#lines.slice(at + 1)) {
       const text = line.trim();
-      // A conflict of precedence is told after an empty line.
+      // SANY prints a precedence conflict after an empty line.
       if (text === '' && words.length === 0) continue;
       if (text === '' || text.startsWith('Residual')) break;
       words.push(text);
@@ -49,7 +53,7 @@ export class SanyMessages {
     return this.#located(message, this.#file, match?.[1], match?.[2]);
   }
 
-  /** `Lexical error at line 5, column 3.  Encountered: …` */
+  /** Parses `Lexical error at line 5, column 3.  Encountered: …`. */
   #lexical(): SanyProblem | undefined {
     const line = this.#lines.find((text) => /Lexical error|TokenMgrError/.test(text));
     if (line === undefined) return undefined;
@@ -57,7 +61,7 @@ export class SanyMessages {
     return this.#located(line.trim(), this.#file, match?.[1], match?.[2]);
   }
 
-  /** `line 5, col 14 to line 5, col 14 of module Bad2`, then the sentence. */
+  /** Parses `line 5, col 14 to line 5, col 14 of module Bad2`, followed by the message. */
   #semantic(): SanyProblem | undefined {
     for (const [index, line] of this.#lines.entries()) {
       const match = /^line (\d+), col (\d+) to line \d+, col \d+ of module (\S+)$/.exec(
@@ -83,13 +87,16 @@ export class SanyMessages {
   }
 }
 
-// What SANY warns of in a spec that it accepts: PlusCal that was edited and not translated again, definitions that hide
-// one another. Invariants: whatever it says beyond its progress is kept, in whichever words; errors are not.
+// Collects SANY's warnings about a spec that it accepts, such as an outdated PlusCal translation or
+// definitions that shadow each other. Invariant: all output other than progress and errors is
+// retained, whatever its wording.
 
 const warningsMax = 200;
 const progress =
   /^(Parsing file |Semantic processing of module |Linting of module |SANY finished|Labels added|Unknown location$)/;
-/** Heads of lists; what stands under the second kind is told as what is wrong with the spec. */
+/**
+ * Headings of lists. The entries under an error heading are reported as errors, not as warnings.
+ */
 const heads = /^(Semantic errors|\*\*\* Warnings: |Warnings \(\d+\) |In module \S+$)/;
 const errors =
   /^(\*\*\* (Errors|Abort messages): |\*\*\*Parse Error|Lexical |Errors \(\d+\) |Fatal errors )/;
@@ -124,7 +131,7 @@ export class SanyWarnings {
     const text = this.#open
       .join(' ')
       .replace(/^(!! )?warning: /i, '')
-      // As TLC has it where both were edited.
+      // Repairs TLC's wording for the case that both the algorithm and its translation were edited.
       .replace(/(in module \S+) filename since/, '$1 have changed since');
     if (this.#found.length < warningsMax) this.#found.push(`${this.#place}${text}`);
     this.#open = [];

@@ -1,5 +1,6 @@
-// TLC 1.8 has Java code that writes files, and it loads the CommunityModules, which start programs,
-// from beside its jar. Neither can be switched off, so a spec that refers to such code is not run.
+// Detects specs that may have side effects. TLC 1.8 has Java code that writes files, and it loads
+// the CommunityModules, which start programs, from next to its jar. Neither can be disabled, so a
+// spec that refers to such code is not run.
 
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
@@ -48,7 +49,9 @@ function embeddedTokens(name: string, rootText: string): string[] {
     .flatMap(({ index }) => moduleTokens(rootText.slice(index)));
 }
 
-/** By name, the tokens of `root` and of every module that it imports, separated by spaces. */
+/**
+ * The space-separated tokens of `root` and of every module that it imports, keyed by module name.
+ */
 export function importedCode(root: string, textOf: ModuleTexts): ReadonlyMap<string, string> {
   const modules = new Map([[root, '']]);
   for (const name of modules.keys()) {

@@ -1,5 +1,6 @@
-// The working directory of one run. TLC loads and runs any .class file beside a spec (measured), so only .tla and
-// .cfg files are copied, into a fresh directory that has its own tmpdir and metadir and is removed afterwards.
+// Creates the staging directory in which one TLC run works. TLC was observed to load and run any
+// .class file next to a spec, so only .tla and .cfg files are copied unless overrides are allowed.
+// The directory is fresh, has its own tmpdir and metadir, and is removed afterwards.
 
 import { randomUUID } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
@@ -13,23 +14,23 @@ import { guardedModules, guardPlaceholders } from './placeholders.ts';
 import { proofStandIns } from './proofLibrary/standIns.ts';
 
 export interface GeneratedModule {
-  /** Without .tla. */
+  /** The module name, without .tla. */
   readonly name: string;
   readonly text: string;
 }
 
 export interface Stage {
   readonly folder: string;
-  /** Where specs stand and TLC runs. */
+  /** The folder that contains the specs, and TLC's working directory. */
   readonly specs: string;
   readonly tmp: string;
   readonly meta: string;
-  /** Java code beside the spec that may run; empty unless overrides are allowed. */
+  /** Class path entries for the Java code next to the spec. Empty unless overrides are allowed. */
   readonly jars: readonly string[];
   remove(): Promise<void>;
 }
 
-/** No module that TLC can parse comes near; what is larger is something else under that name. */
+/** No module that TLC can parse comes close to this size, so a larger file is not really a spec. */
 export const specBytesMax = 16 * 1024 * 1024;
 const specTypes = ['.tla', '.cfg'];
 const codeTypes = ['.class', '.jar'];
@@ -38,7 +39,7 @@ async function copySpecs(from: string, to: string, types: readonly string[]): Pr
   for (const { name } of await readdir(from, { withFileTypes: true })) {
     const type = extname(name);
     if (!types.includes(type)) continue;
-    // A link may lead to anything, or nowhere: what it leads to counts.
+    // Follow symbolic links, which may point to a folder or to nothing.
     const found = await stat(join(from, name)).catch(() => undefined);
     if (!found?.isFile()) continue;
     if (specTypes.includes(type) && found.size > specBytesMax) continue;
@@ -46,7 +47,10 @@ async function copySpecs(from: string, to: string, types: readonly string[]): Pr
   }
 }
 
-/** The folders a spec's modules come from, the spec's own first: it wins where names repeat. */
+/**
+ * The folders that a spec's modules come from. The spec's own folder is first, and takes precedence
+ * for duplicate names.
+ */
 function foldersOf(module: string, libraryPaths: readonly string[]): string[] {
   return [...new Set([dirname(resolve(module)), ...libraryPaths.map((path) => resolve(path))])];
 }
@@ -93,7 +97,7 @@ async function addStandIns(
 
 export async function makeStage(
   o: {
-    /** Absent: nothing is staged. */
+    /** If absent, no spec is copied. */
     module?: string;
     libraryPaths?: readonly string[];
     modules?: readonly GeneratedModule[];

@@ -1,4 +1,5 @@
-// Translates a PlusCal algorithm with pcal.trans in a staged copy. An error quotes the translator and its location.
+// Translates a PlusCal algorithm with pcal.trans in a staged copy. An error includes the
+// translator's message and location.
 
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -8,7 +9,7 @@ import type { JarOptions } from './jar.ts';
 import { runJavaTool } from './javaTool.ts';
 import type { Stage } from './stage.ts';
 
-/** The module `name` of the stage, translated there; its text. */
+/** Translates the staged module `name` in place, and returns its new text. */
 export async function translate(
   stage: Stage,
   name: string,
@@ -16,7 +17,7 @@ export async function translate(
 ): Promise<string> {
   const path = join(stage.specs, `${name}.tla`);
   const text = withChecksum(await readFile(path, 'utf8'));
-  // Removed first: the copy of a file that is read-only is so too.
+  // Remove the file first, because the copy of a read-only file is also read-only.
   await rm(path);
   await writeFile(path, text);
   const { exitCode, stdout } = await runJavaTool(
@@ -28,7 +29,10 @@ export async function translate(
   return readFile(path, 'utf8');
 }
 
-/** The translator's words stand after a mark, the place in them or on the next line. */
+/**
+ * The translator's message follows "Unrecoverable error". The location is in the message or on the
+ * next line.
+ */
 function refused(name: string, said: string): UsageError {
   const lines = said.split(/\r?\n/).map((line) => line.trim());
   const at = lines.findIndex((line) => line.startsWith('Unrecoverable error'));
@@ -42,6 +46,6 @@ function refused(name: string, said: string): UsageError {
   return new UsageError(
     'pluscal',
     `${name}.tla${place}: the PlusCal algorithm cannot be translated: ${what}`,
-    'Correct the algorithm at the place named.',
+    'Correct the algorithm at that location.',
   );
 }

@@ -1,10 +1,14 @@
-// Cleans up after a SIGKILL, which bisim cannot handle itself. A second Node process receives the list of running
-// JVMs on stdin; when stdin closes, it kills those that remain and removes their folders.
+// Cleans up after a SIGKILL, which bisim cannot handle itself. A second Node process receives the
+// list of running JVMs on stdin. When stdin closes, it kills the remaining JVMs and removes their
+// folders.
 
 import { spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
 
-/** Inline, because Node 20 cannot run a file of the toolkit when that is loaded from its TypeScript sources. */
+/**
+ * The script is inline, because Node 20 cannot run a toolkit file if the toolkit was loaded from
+ * TypeScript sources.
+ */
 const script = `// bisim-watchdog
 let runs = [];
 let partial = '';

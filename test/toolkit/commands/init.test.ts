@@ -185,7 +185,7 @@ describe('doctor', () => {
     const { exit, out } = bisim(fresh('g'), ['doctor', '--offline'], environment);
     expect(exit).toBe(3);
     expect(out).toMatch(/MISSING +Java +No Java[^\n]*\n +Install Java 11 or newer/);
-    expect(out).toMatch(/MISSING +TLC jar[^]*release: not asked[^]*Download https:/);
+    expect(out).toMatch(/MISSING +TLC jar[^]*release: skipped[^]*Download https:/);
   });
 
   it('says that a cache that is a file cannot be written', () => {
