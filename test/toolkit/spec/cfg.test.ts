@@ -45,7 +45,7 @@ CHECK_DEADLOCK FALSE
     ['CONSTANT\nN 3', 'not by = or <-', 2, 1],
     ['CHECK_DEADLOCK maybe', 'TRUE or FALSE', 1, 1],
     ['CONSTANT N = {1, 2', 'ends too early', 1, 18],
-    ['INVARIANT 3+', 'no name', 1, 11],
+    ['INVARIANT 3+', 'not a valid name', 1, 11],
   ])('refuses %j with its place', (text, message, line, column) => {
     expect(() => parseCfg(text, 'M.cfg')).toThrow(
       expect.objectContaining({

@@ -60,7 +60,7 @@ describe('parseXml', () => {
     ['<a><!-- x</a>', 'never ends'],
     ['<a>&nbsp;</a>', 'unknown entity'],
     ['<a>x & y</a>', 'unknown entity'],
-    ['<a>&#x110000;</a>', 'no character'],
+    ['<a>&#x110000;</a>', 'invalid character reference'],
     ['<a b=">', 'never ends'],
     ['<a></b>', 'has no matching start tag'],
     ['<a><b></a>', 'has no matching start tag'],
