@@ -1,4 +1,7 @@
-/** Draws the visible operations, one row per client, with the order's points joined by a line. */
+/**
+ * The timeline's chart. It draws the visible operations, one row per client, and joins their
+ * linearization points with a line.
+ */
 import type { VNode } from 'preact';
 import type { Band } from './data.ts';
 import { listedMax, whoAndWhen, type Facts } from './explanation.tsx';
@@ -7,7 +10,7 @@ import { orderOf, outcomeOf } from './selection.ts';
 import { clamp, toScreen, type Viewport } from './viewport.ts';
 
 interface ChartProps {
-  readonly facts: Facts;
+  readonly analysis: Facts;
   readonly layout: Layout;
   readonly view: Viewport;
   readonly selected: number;
@@ -20,14 +23,14 @@ const lineHeight = 17;
 
 const topOf = (index: number): number => 9 + index * rowHeight;
 const px = (value: number): string => `${Math.round(value)}px`;
-/** Clips a position, so that the label of a long bar stays in sight. */
+/** Clips a position to the viewport, so that the label of a long bar stays visible. */
 const clipped = (view: Viewport, x: number): number => clamp(toScreen(view, x), -3, view.width + 3);
 
 export function Chart(props: ChartProps): VNode {
-  const { facts, layout, view, selected } = props;
-  const pinned = new Set([selected, ...[...facts.offenders.keys()].slice(0, listedMax)]);
+  const { analysis, layout, view, selected } = props;
+  const pinned = new Set([selected, ...[...analysis.offenders.keys()].slice(0, listedMax)]);
   const rows = visibleRows(layout, view, pinned);
-  const bands = visibleBands(facts.data.bands, layout, view);
+  const bands = visibleBands(analysis.data.bands, layout, view);
   const lines = 1 + Math.max(0, ...bands.map(({ line }) => line + 1));
   return (
     <>
@@ -48,7 +51,7 @@ export function Chart(props: ChartProps): VNode {
         <div class="tl-clients">
           {rows.map(({ row }) => {
             const name =
-              row === undefined ? 'others' : facts.data.clients[layout.rows[row] as number];
+              row === undefined ? 'others' : analysis.data.clients[layout.rows[row] as number];
             return <div title={name}>{name}</div>;
           })}
         </div>
@@ -71,8 +74,8 @@ export function Chart(props: ChartProps): VNode {
 }
 
 function OperationBar(props: ChartProps & { readonly bar: Bar; readonly top: number }): VNode {
-  const { facts, view, bar, top, selected, onSelect } = props;
-  const { data, offenders } = facts;
+  const { analysis, view, bar, top, selected, onSelect } = props;
+  const { data, offenders } = analysis;
   const { operation } = bar;
   const offender = offenders.get(operation);
   const left = clipped(view, bar.left);
@@ -109,8 +112,8 @@ function OperationBar(props: ChartProps & { readonly bar: Bar; readonly top: num
 }
 
 function Lines(props: ChartProps & { readonly rows: readonly SceneRow[] }): VNode {
-  const { facts, view, rows, selected } = props;
-  const { data, points } = facts;
+  const { analysis, view, rows, selected } = props;
+  const { data, points } = analysis;
   const paths = { lanes: '', runs: '', tails: '', order: '', refused: '' };
   const drawn = new Map<number | undefined, { bar: Bar; top: number }>();
   rows.forEach(({ bars, runs }, index) => {
@@ -125,7 +128,7 @@ function Lines(props: ChartProps & { readonly rows: readonly SceneRow[] }): VNod
       paths.tails += `M${clipped(view, bar.right)} ${middle}H${view.width}`;
     }
   });
-  // Each key has its own order, and only the selected operation's is joined.
+  // Each key has its own order. The line is drawn only for the key of the selected operation.
   const { operations = [], refusals = [] } = orderOf(data, selected) ?? {};
   const at = (x: number, top: number): string => `${Math.round(toScreen(view, x))} ${top}`;
   for (const { bar, top } of drawn.values()) {
@@ -154,7 +157,7 @@ interface Span {
 }
 
 interface SceneRow {
-  /** Undefined for the row that merges the clients for which there is no room. */
+  /** Undefined for the "others" row, which merges the clients that exceed the row limit. */
   readonly row: number | undefined;
   readonly bars: Bar[];
   /** Runs of operations that are too narrow to draw separately, in screen pixels. */

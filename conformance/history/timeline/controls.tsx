@@ -1,4 +1,7 @@
-/** The timeline's inputs: key, search, zoom, and the chart's pointer and keyboard handling. */
+/**
+ * The timeline's controls: key selection, search, zoom, and the chart's pointer and keyboard
+ * handling.
+ */
 import type { ComponentChildren, VNode } from 'preact';
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { TimelineKey } from './data.ts';
@@ -114,7 +117,7 @@ export function ZoomControls({ view, move, zoom, onReset }: ZoomProps): VNode {
 
 interface SurfaceProps {
   readonly move: Move;
-  /** The width of the clients' names. */
+  /** The width of the column of client names, in pixels. */
   readonly gutter: number;
   readonly selected: number;
   /** Returns whether the key was handled. */
@@ -164,7 +167,7 @@ export function Surface({ move, gutter, selected, onKey, children }: SurfaceProp
         const distance = dragFrom.current - clientX;
         const isDragging = currentTarget.hasPointerCapture(pointerId);
         if (!isDragging && Math.abs(distance) < dragThreshold) return;
-        // Capturing also keeps the end of a drag from clicking an operation.
+        // Capturing the pointer also prevents the end of a drag from clicking an operation.
         currentTarget.setPointerCapture(pointerId);
         dragFrom.current = clientX;
         move((view) => pan(view, distance));

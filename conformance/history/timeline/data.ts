@@ -1,4 +1,6 @@
-/** What a timeline page embeds. Operations are stored by column and referred to by index. */
+/**
+ * The data embedded in a timeline page. Operations are stored by column and referred to by index.
+ */
 
 /** An interval to highlight in a timeline, such as a fault or a leader change. */
 export interface Band {
@@ -7,7 +9,9 @@ export interface Band {
   readonly label: string;
 }
 
-/** An operation that real time allows after the longest legal order, and why it cannot follow. */
+/**
+ * An operation that real time allows after the longest legal order, and why it is illegal there.
+ */
 export interface Refusal {
   readonly operation: number;
   readonly why: string;
@@ -46,7 +50,7 @@ export interface TimelineData {
   readonly end: readonly (number | null)[];
   /** The operations that demonstrate the reported violation. */
   readonly involved: readonly number[];
-  /** The refusals of the reported violation. */
+  /** The operations that cannot extend the longest legal order of the reported violation. */
   readonly refusals: readonly Refusal[];
   /** The key to show first. Default: all keys. */
   readonly firstKey?: number | undefined;

@@ -4,6 +4,7 @@ import type { KeyOrder, OperationOutcome, TimelineData } from './data.ts';
 import { orderOf, outcomeOf } from './selection.ts';
 import type { Offenders, Points } from './selection.ts';
 
+/** Timeline data, with the linearization points and offending operations derived from it. */
 export interface Facts {
   readonly data: TimelineData;
   readonly points: Points;
@@ -11,7 +12,7 @@ export interface Facts {
 }
 
 interface OperationProps {
-  readonly facts: Facts;
+  readonly analysis: Facts;
   readonly operation: number;
 }
 
@@ -29,8 +30,8 @@ export function whoAndWhen(data: TimelineData, operation: number): string {
   return `client ${client}, time ${data.invoke[operation]} to ${data.end[operation] ?? '?'}`;
 }
 
-function PlaceInOrder({ facts, operation }: OperationProps): VNode {
-  const { data, points, offenders } = facts;
+function PlaceInOrder({ analysis, operation }: OperationProps): VNode {
+  const { data, points, offenders } = analysis;
   const order = orderOf(data, operation);
   const step = points.step[operation] as number;
   const outcome = outcomeOf(data, operation);
@@ -52,14 +53,14 @@ function PlaceInOrder({ facts, operation }: OperationProps): VNode {
   );
 }
 
-export function OperationDetails({ facts, operation }: OperationProps): VNode {
+export function OperationDetails({ analysis, operation }: OperationProps): VNode {
   return (
     <div class="tl-details" role="status">
       <div>
-        <code>{facts.data.label[operation]}</code>{' '}
-        <span class="muted">{whoAndWhen(facts.data, operation)}</span>
+        <code>{analysis.data.label[operation]}</code>{' '}
+        <span class="muted">{whoAndWhen(analysis.data, operation)}</span>
       </div>
-      <PlaceInOrder facts={facts} operation={operation} />
+      <PlaceInOrder analysis={analysis} operation={operation} />
     </div>
   );
 }
@@ -71,12 +72,12 @@ function lastChange(data: TimelineData, { operations, states }: KeyOrder): strin
 }
 
 interface ListProps {
-  readonly facts: Facts;
+  readonly analysis: Facts;
   readonly onSelect: ((operation: number) => void) | undefined;
 }
 
-export function OffenderList({ facts, onSelect }: ListProps): VNode | null {
-  const { data, offenders } = facts;
+export function OffenderList({ analysis, onSelect }: ListProps): VNode | null {
+  const { data, offenders } = analysis;
   const all = [...offenders];
   if (all[0] === undefined) return null;
   const order = orderOf(data, all[0][0]);
@@ -95,7 +96,7 @@ export function OffenderList({ facts, onSelect }: ListProps): VNode | null {
             )}{' '}
             <span class="muted">{whoAndWhen(data, operation)}</span>
           </div>
-          <PlaceInOrder facts={facts} operation={operation} />
+          <PlaceInOrder analysis={analysis} operation={operation} />
         </li>
       ))}
     </ol>

@@ -9,7 +9,10 @@ import type { Offenders, Points } from './selection.ts';
 export interface Bar {
   readonly operation: number;
   left: number;
-  /** For an indeterminate operation, the end of its label or point; a tail continues from here. */
+  /**
+   * For an indeterminate operation, the end of its label or point; a dashed tail continues from
+   * here.
+   */
   right: number;
   /** The linearization point, or NaN. */
   point: number;
@@ -40,7 +43,9 @@ interface LayoutOptions {
   readonly isToScale: boolean;
 }
 
-/** At equal times calls come first and returns last, as in the check. */
+/**
+ * Event kinds. At equal times, calls sort first and returns last, as in the linearizability check.
+ */
 const [CALL, POINT, RETURN] = [0, 1, 2];
 const eventGap = 10;
 const labelLengthMax = 64;
@@ -140,7 +145,7 @@ export function firstEventFrom({ events }: Layout, field: 'time' | 'x', value: n
   return partitionPoint(events, (event) => event[field] < value);
 }
 
-/** Interpolates between events; infinite outside them. */
+/** The position of a time, interpolated between events. It is infinite outside their range. */
 export function positionOf(layout: Layout, time: number): number {
   const at = firstEventFrom(layout, 'time', time);
   const [before, after] = [layout.events[at - 1], layout.events[at]];

@@ -1,4 +1,7 @@
-/** The operations that a filter, a key press or a search selects, and what is known about each. */
+/**
+ * Selects timeline operations by filter, key press or search, and derives the linearization points
+ * and the offending operations.
+ */
 import { outcomes, type KeyOrder, type OperationOutcome, type TimelineData } from './data.ts';
 import type { Bar, Layout } from './layout.ts';
 
@@ -10,11 +13,11 @@ export interface Points {
 }
 
 export interface Offender {
-  /** Its number in the list and the chart. */
+  /** The number that labels the operation in the list and the chart. */
   readonly number: number;
-  /** Why it cannot come next, if real time would allow it to. */
+  /** Why the operation cannot come next. Undefined unless real time would allow it to. */
   readonly why: string | undefined;
-  /** False for a mere alternative to the operation that blocks the order. */
+  /** False if the operation is only an alternative to the one that blocks the order. */
   readonly isInvolved: boolean;
 }
 
@@ -40,7 +43,10 @@ export function pointsOf(data: TimelineData): Points {
   return { step, time };
 }
 
-/** The operation that blocks the order, the others involved, and then the other candidates. */
+/**
+ * Lists the operation that blocks the order, the other operations involved in the violation, and
+ * then the other candidates for the next step.
+ */
 export function offendersOf(data: TimelineData, key: number | undefined): Offenders {
   const isShown = (operation: number): boolean => key === undefined || data.key[operation] === key;
   const own = key === undefined ? undefined : data.keys[key]?.order?.refusals;
@@ -63,7 +69,9 @@ export interface Filter {
   readonly showsFailed: boolean;
 }
 
-/** Ignores a condition that would leave nothing to show. */
+/**
+ * Returns the operations that pass the filter. A condition that would hide all of them is ignored.
+ */
 export function filtered(data: TimelineData, offenders: Offenders, filter: Filter): number[] {
   const { key, isOffendingOnly, showsFailed } = filter;
   if (isOffendingOnly && offenders.size > 0) return [...offenders.keys()];
@@ -74,7 +82,9 @@ export function filtered(data: TimelineData, offenders: Offenders, filter: Filte
 
 type Direction = 1 | -1;
 
-/** Returns undefined if the key does not move the selection. */
+/**
+ * Returns the bar that a key press selects, or undefined if the key does not move the selection.
+ */
 export function barAfterKey(
   key: string,
   data: TimelineData,
@@ -110,7 +120,7 @@ function nearestInRow({ bars }: Layout, current: Bar, direction: Direction): Bar
   return row.reduce((a, b) => (distance(b) < distance(a) ? b : a), row[0] ?? current);
 }
 
-/** Follows the key's order, which ends in the operation that blocks it. */
+/** Moves one step along the key's order, which ends with the operation that blocks it. */
 export function alongOrder(
   data: TimelineData,
   { bars }: Layout,

@@ -1,4 +1,7 @@
-/** Row and bar heights match `chart.tsx`, and the label font matches `layout.ts`. */
+/**
+ * The timeline's CSS. Row and bar heights must match `chart.tsx`, and the label font must match
+ * `layout.ts`.
+ */
 export const timelineStyle = `
 .tl{overflow-wrap:anywhere;font-size:.93rem}
 .tl p{margin:.5rem 0}

@@ -22,15 +22,15 @@ export function Timeline(props: TimelineProps): VNode {
 
 function Viewer({ data, container }: TimelineProps): VNode {
   const state = useTimeline(data, container);
-  const { facts, layout, view, move, settings } = state;
+  const { analysis, layout, view, move, settings } = state;
   const selected = state.current.operation;
   const pending = layout.unresolved.filter(({ right }) => right < view.left).length;
   const isLive = container !== undefined;
   return (
     <>
-      <OffenderList facts={facts} onSelect={isLive ? state.goTo : undefined} />
+      <OffenderList analysis={analysis} onSelect={isLive ? state.goTo : undefined} />
       {isLive && <Toolbar {...state} />}
-      {isLive && <OperationDetails facts={facts} operation={selected} />}
+      {isLive && <OperationDetails analysis={analysis} operation={selected} />}
       {isLive && (
         <ZoomControls view={view} move={move} zoom={state.zoom} onReset={state.resetZoom} />
       )}
@@ -41,7 +41,7 @@ function Viewer({ data, container }: TimelineProps): VNode {
         onKey={(event) => handleKey(state, event)}
       >
         <Chart
-          facts={facts}
+          analysis={analysis}
           layout={layout}
           view={view}
           selected={selected}
@@ -66,8 +66,8 @@ function Viewer({ data, container }: TimelineProps): VNode {
   );
 }
 
-function Toolbar({ facts, layout, current, settings, configure, goTo }: TimelineState): VNode {
-  const { data, offenders } = facts;
+function Toolbar({ analysis, layout, current, settings, configure, goTo }: TimelineState): VNode {
+  const { data, offenders } = analysis;
   const { isToScale, isOffendingOnly, showsFailed } = settings;
   const follow = (direction: 1 | -1): void =>
     goTo(alongOrder(data, layout, current, direction).operation);
@@ -115,7 +115,7 @@ function handleKey(state: TimelineState, { key, shiftKey }: KeyboardEvent): bool
   else if (key === '-') state.zoom(0.5);
   else if (key === '0') state.resetZoom();
   else {
-    const bar = barAfterKey(key, state.facts.data, state.layout, state.current);
+    const bar = barAfterKey(key, state.analysis.data, state.layout, state.current);
     if (bar === undefined) return false;
     state.goTo(bar.operation);
   }

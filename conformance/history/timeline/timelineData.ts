@@ -22,9 +22,11 @@ import { outcomes, type Band, type KeyOrder, type TimelineData } from './data.ts
 interface DataOptions {
   readonly bands?: readonly Band[];
   readonly describe?: Describe | undefined;
-  /** Enables linearization points, for a history in columns. */
+  /**
+   * The model, if linearization points are wanted. It is used only for a history in columnar form.
+   */
   readonly model?: Model | undefined;
-  /** Time to spend on finding them. */
+  /** The time limit for finding linearization points. */
   readonly limitMs?: number;
   readonly operationsMax?: number;
 }
@@ -52,7 +54,10 @@ export function* timelineData(
   return assemble(all, table, result, { ...options, found });
 }
 
-/** The operations of the violation and those around its end, or else the first ones. */
+/**
+ * Selects the operations of the violation and those around its end. Without a violation, selects
+ * the first operations.
+ */
 function excerpt(all: readonly Operation[], result: HistoryResult, size: number): Operation[] {
   const refused = result.longestPrefix?.refused.map(({ operation }) => operation) ?? [];
   const rows = locate(all, [...(result.operationsInvolved ?? []), ...refused]);
@@ -121,7 +126,10 @@ function enumerate<T>(
   return { entries, index: new Map(entries.map(({ value }, at) => [value, at])) };
 }
 
-/** The row of each wanted operation, or -1. Results hold copies, with retries merged. */
+/**
+ * Returns the row of each wanted operation, or -1. Operations are matched by content, because a
+ * result holds copies of them in which retries are merged.
+ */
 function locate(all: readonly Operation[], wanted: readonly Operation[]): number[] {
   const times = new Set(wanted.map(({ invoke }) => invoke));
   const call = ({ process, invoke, op }: Operation): string =>
@@ -138,7 +146,7 @@ function locate(all: readonly Operation[], wanted: readonly Operation[]): number
 interface KeyOrders {
   /** The interned partition of each row; undefined if the model has only one. */
   readonly partitionOf: Int32Array | undefined;
-  /** By interned partition. */
+  /** Keyed by interned partition. */
   readonly orders: ReadonlyMap<number, KeyOrder>;
   readonly notes: readonly string[];
 }
@@ -149,8 +157,8 @@ const stateLengthMax = 500;
 const timeIsUp = 'the time limit for drawing was reached';
 
 /**
- * Finds an order for each key, which the check itself avoids wherever it has a shortcut. Every
- * order is validated against real time and the model's `step` before it is shown.
+ * Finds a linearization for each key, which the check itself skips whenever it has a shortcut.
+ * Every order is validated against real time and the model's `step` before it is shown.
  */
 function* keyOrders(
   history: Columns,
@@ -158,7 +166,7 @@ function* keyOrders(
   result: HistoryResult,
   limitMs: number,
 ): Turns<KeyOrders> {
-  // Machines keep scratch space per object, which an abandoned search would leave dirty.
+  // Machines cache scratch space per `Columns` object, and an aborted search would leave it dirty.
   const columns = { ...history };
   const partitionOf = partitionIds(columns, given);
   const parts = yield* partitions(columns, partitionOf, columns.eventual);
@@ -186,7 +194,8 @@ function* keyOrders(
       orders.set(partition.key, turn.value);
     }
   } catch (error) {
-    // This tries steps that the check did not. A model that fails on one must not cost the verdict.
+    // This search tries steps that the check did not. If the model throws on one, the verdict must
+    // still be reported.
     reason = nowMs() >= deadline ? timeIsUp : String(error);
   }
   const missing = parts.length - orders.size;
@@ -194,7 +203,10 @@ function* keyOrders(
   return { partitionOf, orders, notes: missing === 0 ? [] : [note] };
 }
 
-/** A custom model can be too slow to wait for the end of a slice. */
+/**
+ * Checks the deadline before each step, because a custom model may be too slow to wait for the
+ * search to yield.
+ */
 function interruptible(model: Model, checkTime: () => void): Model {
   const { registers } = model;
   return {

@@ -1,4 +1,7 @@
-/** A timeline as a self-contained page. It is prerendered, so it can be read without scripts. */
+/**
+ * Renders a timeline as a self-contained page. It is prerendered, so it can be read without
+ * scripts.
+ */
 import { browserScript } from '../../viewer/browserScript.ts';
 import { JsonData, pageShell } from '../../viewer/pageShell.tsx';
 import { toColumns } from '../columns.ts';

@@ -15,7 +15,7 @@ interface Settings extends Filter {
 
 export interface TimelineState {
   readonly settings: Settings;
-  readonly facts: Facts;
+  readonly analysis: Facts;
   readonly layout: Layout;
   readonly view: Viewport;
   readonly gutter: number;
@@ -31,7 +31,7 @@ export interface TimelineState {
 }
 
 const prerenderedWidth = 1140;
-/** Room for the chart's border and scrollbar. */
+/** The space reserved for the chart's border and scrollbar, in pixels. */
 const frameWidth = 14;
 
 function useWidth(container: Element | undefined): number {
@@ -80,7 +80,7 @@ export function useTimeline(data: TimelineData, container: Element | undefined):
   const anchor = right < 0 || left > width ? width / 2 : clamp((left + right) / 2, 0, width);
   return {
     settings,
-    facts: { data, points, offenders },
+    analysis: { data, points, offenders },
     layout,
     view,
     gutter,

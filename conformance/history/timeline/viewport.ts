@@ -36,13 +36,15 @@ export const scrollTo = (view: Viewport, left: number): Viewport => ({
 export const pan = (view: Viewport, pixels: number): Viewport =>
   scrollTo(view, view.left + pixels / view.zoom);
 
-/** Keeps the screen position `anchor` in place. A factor of 0 shows everything. */
+/** Zooms around the screen position `anchor`. A factor of 0 fits the whole layout. */
 export function zoomBy(view: Viewport, factor: number, anchor = view.width / 2): Viewport {
   const zoom = clamp(view.zoom * factor, zoomToFit(view), zoomMax);
   return scrollTo({ ...view, zoom }, view.left + anchor / view.zoom - anchor / zoom);
 }
 
-/** Scrolls to a bar unless it is visible, leaving more room for what led up to it. */
+/**
+ * Scrolls to a bar unless it is visible, leaving most of the space for the operations before it.
+ */
 export function reveal(view: Viewport, bar: Bar | undefined): Viewport {
   if (bar === undefined) return view;
   const [left, right] = [toScreen(view, bar.left), toScreen(view, bar.right)];
@@ -53,7 +55,7 @@ export function reveal(view: Viewport, bar: Bar | undefined): Viewport {
   return pan(view, focus - (Number.isNaN(bar.point) ? 0.9 : 0.25) * view.width);
 }
 
-/** Shows a bar at a zoom at which labels fit. */
+/** Returns a viewport that shows `bar` at a zoom level at which labels fit. */
 export function readableView(width: number, extent: number, bar: Bar | undefined): Viewport {
   return reveal(zoomBy({ left: -margin, zoom: 1, width, extent }, 1, 0), bar);
 }
