@@ -1,14 +1,16 @@
 /**
- * Keys that hold lists, to which transactions append. A read shows all that came before, so its last
- * element names the version, and the longest list of a key tells the order in which its elements
- * were written. What no list shows came after it.
+ * Tracks the keys of a list-append workload. A read returns all earlier appends, so its last
+ * element identifies the version, and the longest list read from a key gives the order of its
+ * appends. An append that no read shows comes after that list.
  */
 
-/** Reads that no single list of whole transactions explains, or one that shows an element twice. */
+/**
+ * Reads that no single order of whole transactions explains, or a read with a duplicate element.
+ */
 export type ListFault = 'incompatible-order' | 'duplicate-elements';
 
 export class AppendedLists {
-  /** Interned key -> the longest list seen, as interned elements. */
+  /** Maps each interned key to the longest list read from it, as interned elements. */
   readonly #longest = new Map<number, readonly number[]>();
 
   /** Records a read. All reads of a key must be prefixes of one list. */
@@ -30,7 +32,10 @@ export class AppendedLists {
   }
 }
 
-/** What was there before the elements that the transaction itself appended; undefined where they are not at the end. */
+/**
+ * Returns the list without the transaction's own appends, or undefined if the list does not end
+ * with them.
+ */
 export function withoutOwn(
   list: readonly number[],
   own: readonly number[],
@@ -41,12 +46,14 @@ export function withoutOwn(
 }
 
 /**
- * What one transaction appends stands together and in its order, at every level: whoever comes between
- * has written over what was not committed. Gives the neighbour of `element` among `own` that the list
- * lacks on its side. Two faults have names of their own, and are not told here: a list that ends too
- * early (G1b), and one that has all, with others between (G0).
+ * Checks that the appends of one transaction, `own`, all appear in a list and in order. Every
+ * isolation level requires this, because anything else implies a dirty write. Returns the neighbour
+ * of `element` in `own` that is missing or out of order, if there is one.
  *
- * `places`: of each element of the list where it stands.
+ * Two anomalies have their own names and are not reported here: a list that ends within the
+ * transaction's appends (G1b), and one that has them all, interleaved with other appends (G0).
+ *
+ * `places` maps each element of the list to its index.
  */
 export function misplaced(
   element: number,

@@ -1,8 +1,9 @@
 /**
- * Read atomic and transactional causal consistency. Both require a commit order in which every read
- * returns the latest write visible to its transaction; they differ in what is visible. Visibility
- * does not depend on the commit order, so each read forces edges, and the level holds if they form
- * no cycle. Only reads of null on deleted keys need a search, because their source is ambiguous.
+ * Checks read atomic and transactional causal consistency. Both require a commit order in which
+ * every read returns the latest write visible to its transaction; they differ in what is visible.
+ * Visibility does not depend on the commit order, so each read forces edges, and the level holds if
+ * they form no cycle. Only reads of null on deleted keys need a search, because their source is
+ * ambiguous.
  */
 import { adjacency } from '../../value/components.ts';
 import { partitionPoint } from '../../value/partitionPoint.ts';
@@ -48,12 +49,12 @@ export class AtomicVisibility {
     this.#reads = transactions.map(() => []);
     this.#writtenKeys = transactions.map(() => new Set());
     this.#observed = [...search.time];
-    keys.forEach(({ writers, readers, initial, sawNothing, told: listOrder }, key) => {
+    keys.forEach(({ writers, readers, initial, nullReaders, orderedWriters: listOrder }, key) => {
       const addReads = (all: readonly number[], source: Read['source']): void => {
         for (const reader of all) this.#reads[reader]!.push({ reader, key, source });
       };
       addReads(initial, 'initial');
-      addReads(sawNothing, 'undecided');
+      addReads(nullReaders, 'undecided');
       writers.forEach((writer, index) => {
         this.#writtenKeys[writer]!.add(key);
         addReads(readers[index]!, writer);
@@ -80,7 +81,10 @@ export class AtomicVisibility {
     return { anomaly: 'no-version-order', reason, operations: this.#operations(readers) };
   }
 
-  /** Backtracks over the sources. Choosing one only adds constraints, so a conflict is final. */
+  /**
+   * Backtracks over the possible sources of the ambiguous reads. Choosing a source only adds
+   * constraints, so no further choice can resolve a conflict.
+   */
   #searchSources(unresolved: readonly Read[]): 'ok' | 'violation' | 'unknown' {
     const sources = new Map<Read, number>();
     const stack = [{ read: unresolved[0]!, untried: this.#deletesFor(unresolved[0]!) }];
@@ -102,11 +106,14 @@ export class AtomicVisibility {
     return 'violation';
   }
 
-  /** The likeliest come first: the latest of those that were called before the reader. */
+  /**
+   * Returns the deletes that a read may have seen, likeliest first: the latest that was called
+   * before the reader.
+   */
   #deletesFor({ reader, key }: Read): number[] {
     const { transactions, keys } = this.#search.dependencies;
     const age = (at: number): number => transactions[reader]!.invoke - transactions[at]!.invoke;
-    return keys[key]!.emptied.filter((writer) => writer !== reader).sort(
+    return keys[key]!.deleters.filter((writer) => writer !== reader).sort(
       (a, b) => Number(age(a) < 0) - Number(age(b) < 0) || Math.abs(age(a)) - Math.abs(age(b)),
     );
   }
@@ -243,7 +250,10 @@ function directlyVisible(
 /** A sequence of transactions, each in the causal past of the next. */
 interface Chain {
   length: number;
-  /** False once its session has ended. Another one may then extend it, which keeps clocks short. */
+  /**
+   * False once the chain's session has ended. Another session may then extend the chain, which
+   * keeps the vector clocks short.
+   */
   isReserved: boolean;
 }
 

@@ -1,7 +1,8 @@
 /**
- * The order of transactions that proves an ok. One in real time is looked for first: most databases
- * have it, and whatever has it is right at every level. Where the level asks less, the spans in which
- * transactions may take effect grow until an order is found.
+ * Searches for an order of transactions that proves a history valid. It first looks for an order
+ * that respects real time, because most databases provide one and it satisfies every isolation
+ * level. For weaker levels, it then widens the span in which each transaction may take effect until
+ * an order is found.
  */
 import type { IsolationLevel } from '../consistency.ts';
 import type { Operation } from '../operation.ts';
@@ -13,28 +14,32 @@ import type { Spans } from './spans.ts';
 import type { Dependencies, Edge } from './transactionEdges.ts';
 import { versionTable } from './versionTable.ts';
 
-/** By how many times the usual length of a transaction spans grow on either side. */
+/** How far each attempt widens the spans on either side, in median transaction durations. */
 const growth = [0, 2, 16, 128];
 
-/** Choices that one attempt may take; most orders need none, or a few thousand. */
+/** The most choices that one attempt may make. Most orders need none, or a few thousand. */
 const stepsMax = 300_000;
 
 export interface Search {
   readonly dependencies: Dependencies;
-  /** What the level asks of time, as dependencies. */
+  /** The real-time or session order that the level requires, as edges. */
   readonly time: readonly Edge[];
   readonly level: IsolationLevel;
   readonly untilMs: number;
 }
 
-/** `none` is certain, and told only where the level asks for real time. */
+/**
+ * Searches for an order close to real time. The outcome `none` is conclusive, and is returned only
+ * for strict serializability.
+ */
 export function foundOrder(search: Search): Placed {
   const { dependencies, level, untilMs } = search;
   const { transactions, edges, keys } = dependencies;
   const isExact = level === 'strict-serializable';
-  // Spans say all that real time does.
+  // The spans already enforce real-time order, so its edges are redundant.
   const common = factsOf(isExact ? { ...search, time: [] } : search);
-  // Each attempt takes at most half of what is left, the only one all of it.
+  // Each attempt gets half of the remaining time. The single attempt for strict serializability
+  // gets all of it.
   const half = (): number => (performance.now() + untilMs) / 2;
 
   const narrow = narrowedSpans(transactions, [...edges, ...common.before], keys);
@@ -56,13 +61,13 @@ export function foundOrder(search: Search): Placed {
   return { outcome: 'unknown', events: found.events };
 }
 
-/** Among all orders, however far from real time: so `none` is certain. */
+/** Searches all orders, however far from real time, so the outcome `none` is conclusive. */
 export function anyOrder(search: Search): Placed {
   const { dependencies, level, untilMs } = search;
   const { transactions } = dependencies;
   const first = transactions.reduce((least, { invoke }) => Math.min(least, invoke), Infinity);
   const last = transactions.reduce((most, { invoke }) => Math.max(most, invoke), -Infinity);
-  // All spans overlap then, and still tell which order is the likeliest.
+  // After this widening all spans overlap, but they still rank the orders by likelihood.
   const spans = grown(transactions, last - first);
   return surely({ ...factsOf(search), ...spans, snapshot: isSnapshot(level), untilMs });
 }
@@ -73,7 +78,7 @@ function factsOf({ dependencies, time }: Search): Pick<Placing, 'table' | 'befor
   return { table: versionTable(transactions.length, keys), before, stepsMax };
 }
 
-/** A collision of hashes can hide an order: twice the same one does not happen. */
+/** A hash collision can hide an order, so the outcome `none` is confirmed with a second seed. */
 function surely(placing: Omit<Placing, 'seed'>): Placed {
   const found = placed({ ...placing, seed: 5 });
   return found.outcome === 'none' ? placed({ ...placing, seed: 77 }) : found;

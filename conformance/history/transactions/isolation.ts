@@ -1,13 +1,15 @@
 /**
- * Isolation levels as graphs without cycles.
+ * Defines each isolation level as a dependency graph that must be acyclic.
  *
- * Serializable: transactions are nodes, every dependency (ww, wr, rw, real time) an edge.
- * Snapshot isolation: each transaction has a begin and a commit. It begins after the commits it
- * read from or wrote over (ww, wr), and begins before the commit that wrote over what it read
- * (rw). That graph has no cycle iff none of the dependencies has two or more of ww and wr between
- * any two rw, which is snapshot isolation (Cerone and Gotsman, "Analysing snapshot isolation",
- * 2016). Read committed: ww and wr alone. Repeatable read is Adya's: it differs from serializable in
- * reads by a predicate alone, and histories have none.
+ * - Serializable: transactions are nodes, and every dependency (ww, wr, rw, real time) is an edge.
+ * - Snapshot isolation: each transaction has a begin node and a commit node. It begins after the
+ *   commits of the versions that it read or overwrote (wr, ww), and before the commit that
+ *   overwrote a version that it read (rw). This graph is acyclic iff every dependency cycle has two
+ *   adjacent rw edges, which characterizes snapshot isolation (Cerone and Gotsman, "Analysing
+ *   snapshot isolation", 2016).
+ * - Read committed: only ww and wr edges count.
+ * - Repeatable read follows Adya. It differs from serializable only in predicate reads, which
+ *   histories do not contain.
  */
 import type { IsolationLevel } from '../consistency.ts';
 import { isAtomicVisibility } from './atomicVisibility.ts';
@@ -15,12 +17,12 @@ import { cycleWithOne, shortestCycle } from './transactionCycles.ts';
 import type { Arc } from '../../value/components.ts';
 import type { Edge } from './transactionEdges.ts';
 
-/** An edge between begins (2n) and commits (2n + 1), and the dependency it stands for. */
+/** An edge between begin (2n) and commit (2n + 1) nodes, and the dependency that it represents. */
 interface Moment extends Arc {
   readonly edge?: Edge;
 }
 
-/** Begins and commits of `size` transactions. */
+/** Builds the graph of begins and commits for `size` transactions. */
 export function momentsOf(size: number, edges: readonly Edge[]): Moment[] {
   const moments: Moment[] = [];
   for (let at = 0; at < size; at += 1) moments.push({ from: 2 * at, to: 2 * at + 1 });
@@ -35,12 +37,12 @@ export function momentOf(edge: Edge): Moment {
     : { from: 2 * from + 1, to: 2 * to, edge };
 }
 
-/** The levels that let two rw stand side by side in a cycle: write skew. */
+/** Whether the level allows write skew, that is, a cycle with two adjacent rw edges. */
 export function isSnapshot(level: IsolationLevel): boolean {
   return level.endsWith('snapshot-isolation');
 }
 
-/** The gravest cycle that the level forbids, as dependencies. */
+/** Returns the edges of the most severe cycle that the level forbids, if there is one. */
 export function forbiddenCycle(
   size: number,
   edges: readonly Edge[],

@@ -1,34 +1,44 @@
-/** Of each key who wrote it and who read what: the orders that are still open are of these. */
+/**
+ * Indexes the writers of each key and the readers of each version. The search for a version order
+ * works on this index.
+ */
 import type { AppendedLists } from './appendedLists.ts';
 import type { Interner } from '../interner.ts';
 import type { Operation } from '../operation.ts';
 
-/** The writers of one key, whose order the reads may leave open. */
+/**
+ * The transactions that wrote or read one key. The reads may not determine the order of the
+ * writers.
+ */
 export interface KeyWriters {
   readonly key: unknown;
   readonly writers: readonly number[];
-  /** By place in `writers`: who read the final version of that writer. */
+  /** For each entry of `writers`, the transactions that read its final write. */
   readonly readers: readonly (readonly number[])[];
-  /** Who read the version before all writes. */
+  /** The transactions that read the initial version. */
   readonly initial: readonly number[];
-  /** Writers whose place among the others is told by `ww` dependencies. */
-  readonly told: readonly number[];
-  /** Where null was written: who left it, and who read it, be it the initial one or another. */
-  readonly emptied: readonly number[];
-  readonly sawNothing: readonly number[];
+  /** The writers whose order is known from list reads, in that order. */
+  readonly orderedWriters: readonly number[];
+  /**
+   * If the key is ever deleted (set to null): the transactions that deleted it, and those that read
+   * null. Such a read may have seen the initial version or any delete.
+   */
+  readonly deleters: readonly number[];
+  readonly nullReaders: readonly number[];
 }
 
-/** What one transaction did to each key. */
+/** The reads and writes of one transaction. */
 export interface Access {
+  /** The index of the transaction in the history. */
   readonly at: number;
   readonly operation: Operation;
-  /** Interned keys and the interned values it saw there, before writing the key itself. */
+  /** The interned keys and values that the transaction read, excluding reads of its own writes. */
   readonly reads: (readonly [key: number, value: number])[];
-  /** Interned key -> interned values it wrote, the last one being final. */
+  /** Maps each interned key to the interned values written to it, in order. */
   readonly writes: Map<number, number[]>;
 }
 
-/** Who wrote a value, and whether it left it. */
+/** The transaction that wrote a value, and whether that was its last write to the key. */
 export interface Write {
   readonly access: Access;
   readonly final: boolean;
@@ -36,23 +46,25 @@ export interface Write {
 
 interface Accesses {
   readonly accesses: readonly Access[];
-  /** Key -> value -> who wrote it. */
+  /**
+   * The write of each value, by key and then by value. Deletes are stored under negative values.
+   */
   readonly writers: ReadonlyMap<number, ReadonlyMap<number, Write>>;
-  /** Keys to which null was written. */
-  readonly emptied: ReadonlySet<number>;
+  /** The keys to which null was written. */
+  readonly deletedKeys: ReadonlySet<number>;
   readonly lists: AppendedLists | undefined;
   readonly table: Interner;
-  /** Place in the history -> place among those that took effect. */
+  /** Maps an index in the history to an index among the transactions that took effect. */
   readonly place: ReadonlyMap<number, number>;
 }
 
 export function keyWriters(all: Accesses): KeyWriters[] {
-  const { writers, place, table, emptied } = all;
+  const { writers, place, table, deletedKeys } = all;
   const { readers, initial } = readersOf(all);
   return [...writers].map(([key, writes]) => {
     const wrote = [...new Set([...writes.values()].map(({ access }) => access))];
     const known = wrote.filter(({ at }) => place.has(at));
-    const nulls = [...writes].flatMap(([value, { access, final }]) => {
+    const deleters = [...writes].flatMap(([value, { access, final }]) => {
       const writer = place.get(access.at);
       return value < 0 && final && writer !== undefined ? [writer] : [];
     });
@@ -61,15 +73,17 @@ export function keyWriters(all: Accesses): KeyWriters[] {
       key: table.value(key),
       writers: known.map(({ at }) => place.get(at) as number),
       readers: known.map((access) => readers.get(access)?.get(key) ?? []),
-      told: toldOn(key, all),
-      ...(emptied.has(key)
-        ? { initial: [], emptied: nulls, sawNothing: saw }
-        : { initial: saw, emptied: [], sawNothing: [] }),
+      orderedWriters: toldOn(key, all),
+      ...(deletedKeys.has(key)
+        ? { initial: [], deleters, nullReaders: saw }
+        : { initial: saw, deleters: [], nullReaders: [] }),
     };
   });
 }
 
-/** Writer -> key -> who read it there; and by key who saw what was there before all writes. */
+/**
+ * Returns the readers of each version, by writer and key, and the readers of each initial version.
+ */
 function readersOf({ accesses, writers, place }: Accesses) {
   const readers = new Map<Access, Map<number, number[]>>();
   const initial = new Map<number, number[]>();

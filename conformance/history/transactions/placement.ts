@@ -1,15 +1,16 @@
 /**
- * Looks for an order of the transactions that explains every read, by running them: each step lets
- * one begin that may be next. Values are written once, so it is known who reads which version, and a
- * version is written over only when all who read it have begun. Only a read of null may be of several
- * versions (`NullReads`).
+ * A backtracking search for an order of transactions that explains every read. It simulates the
+ * transactions, and each step begins or commits one that may come next. Values are unique, so the
+ * version of each read is known, and a version may be overwritten only after all its readers have
+ * begun. Only a read of null can match several versions (see `NullReads`).
  *
- * Serializable: a transaction commits as it begins. Snapshot isolation: it begins on a snapshot that
- * has all it read, and commits later, where nobody has written its keys in between.
+ * Under serializability, a transaction commits as soon as it begins. Under snapshot isolation, it
+ * begins on a snapshot that contains every version that it read, and commits later, provided that
+ * no other transaction has written its keys in between.
  *
- * Each transaction has a span: it begins and commits within. Most steps are no choice, as they take
- * nothing from any other order (`isFree`); where there is one, it is taken back when it leads nowhere. So
- * an order is found wherever one exists, if the budget lasts.
+ * Each transaction must begin and commit within its time span. Most steps exclude no valid order
+ * and so need no branching (see `#isFree`). The other steps are choices, which are undone at a dead
+ * end. The search is complete: within its budget, it finds an order if one exists.
  */
 import type { Arc } from '../../value/components.ts';
 import type { Spans } from './spans.ts';
@@ -18,10 +19,10 @@ import type { VersionTable } from './versionTable.ts';
 export interface Placing {
   readonly table: VersionTable;
   readonly snapshot: boolean;
-  /** By transaction the first and the last moment it may take effect. */
+  /** The earliest and the latest time at which each transaction may take effect. */
   readonly from: Float64Array;
   readonly to: Float64Array;
-  /** Who has committed before who begins, besides what the versions and the spans say. */
+  /** Constraints in addition to the versions and spans: `from` must commit before `to` begins. */
   readonly before: readonly Arc[];
   readonly seed: number;
   readonly stepsMax: number;
@@ -29,16 +30,16 @@ export interface Placing {
 }
 
 export interface Placed {
-  /** `none`: no order exists, but for a collision of hashes. */
+  /** `none` means that no order exists, unless a hash collision hid it. */
   readonly outcome: 'found' | 'none' | 'unknown';
-  /** Begins (2n) and commits (2n + 1) in the order found, or as far as it got. */
+  /** The begins (2n) and commits (2n + 1) of the order found, or of the longest partial order. */
   readonly events: readonly number[];
 }
 
 interface Choice {
-  /** How many events had happened. */
+  /** The number of events before this choice. */
   readonly events: number;
-  /** The events that may be next, the likeliest last. */
+  /** The untried events that may come next, with the likeliest last. */
   readonly options: number[];
 }
 
@@ -49,31 +50,37 @@ export function placed(placing: Placing): Placed {
 class Placement {
   readonly #placing: Placing;
   readonly #table: VersionTable;
-  /** Transactions that have not begun, by the first moment; not committed, by the last. */
+  /**
+   * The transactions that have not begun, sorted by earliest time, and those that have not
+   * committed, sorted by latest time.
+   */
   readonly #waiting: OpenItems;
   readonly #open: OpenItems;
-  /** Versions not yet written, by key: by the first and by the last moment of their writers. */
+  /** The unwritten versions of each key, sorted by their writers' earliest and latest times. */
   readonly #firstWrites: OpenItems;
   readonly #lastWrites: OpenItems;
-  /** By key the version it has. */
+  /** The current version of each key. */
   readonly #store: Int32Array;
-  /** By version which one it was written over. */
+  /** For each version, the version that it overwrote. */
   readonly #over: Int32Array;
-  /** By version how many readers have not begun. */
+  /** For each version, the number of readers that have not begun. */
   readonly #unread: Int32Array;
-  /** By version the latest first moment of a reader. */
+  /** For each version, the maximum of its readers' earliest times. */
   readonly #lastReader: Float64Array;
-  /** By key who has begun and will write it, or -1. */
+  /** For each key, the running transaction that will write it, or -1. */
   readonly #taken: Int32Array;
   readonly #begun: Uint8Array;
-  /** By transaction how many others have to commit first, and for whom it is one of them. */
+  /**
+   * For each transaction, the number of others that must still commit before it begins, and the
+   * transactions that wait for its commit.
+   */
   readonly #blocked: Int32Array;
   readonly #blocks: number[][];
   readonly #events: number[] = [];
   readonly #running = new Set<number>();
   readonly #choices: Choice[] = [];
   readonly #seen = new Set<number>();
-  /** Of what happened, and which versions there are. */
+  /** A hash of the events so far and of the current versions. */
   readonly #hash: StateHash;
   readonly #nulls: NullReads;
   #steps = 0;
@@ -87,7 +94,7 @@ class Placement {
     const one = new Int32Array(size);
     this.#waiting = new OpenItems(from, one, 1);
     this.#open = new OpenItems(to, one, 1);
-    // First versions are in no list of what will be written: they have one of their own.
+    // Initial versions are never written, so they go in an extra list that belongs to no key.
     const lists = Int32Array.from(keyOf, (key, version) => (version < keys ? keys : key));
     const when = (moments: Float64Array): Float64Array =>
       Float64Array.from(writerOf, (writer) => (writer === -1 ? 0 : (moments[writer] as number)));
@@ -130,7 +137,10 @@ class Placement {
     }
   }
 
-  /** Takes the next option of the latest choice that has one. */
+  /**
+   * Backtracks to the latest choice with an untried option, and takes it. Returns false if none is
+   * left.
+   */
   #choose(): boolean {
     for (;;) {
       const choice = this.#choices.at(-1);
@@ -146,7 +156,7 @@ class Placement {
     }
   }
 
-  /** Does all that is no choice; false where nothing was. */
+  /** Takes the steps that need no branching. Returns false if there were none. */
   #go(): boolean {
     let went = false;
     for (const running of this.#running) {
@@ -166,7 +176,9 @@ class Placement {
     return went;
   }
 
-  /** All others may still commit in time when this one begins. */
+  /**
+   * Whether every uncommitted transaction can still commit within its span if this one begins now.
+   */
   #isInTime(transaction: number): boolean {
     const { from, to } = this.#placing;
     return (from[transaction] as number) <= (to[this.#open.first(0)] as number);
@@ -184,7 +196,7 @@ class Placement {
     return options.sort((a, b) => (rank.get(b) as number) - (rank.get(a) as number));
   }
 
-  /** Who is read by late ones writes late. */
+  /** A heuristic rank: a transaction whose writes are read late probably took effect late. */
   #lateness(transaction: number): number {
     const { from, to } = this.#placing;
     const { writes } = this.#table;
@@ -194,7 +206,8 @@ class Placement {
     );
     const end = to[transaction] as number;
     if (end !== Infinity) return last + end;
-    // What has no answer and no reader need not have happened at all.
+    // A transaction with an unknown outcome and no readers may never have taken effect, so it ranks
+    // last.
     const isRead = (writes[transaction] as number[]).some(
       (at) => this.#lastReader[at] !== -Infinity,
     );
@@ -203,11 +216,11 @@ class Placement {
 
   #canBegin(transaction: number): boolean {
     if ((this.#blocked[transaction] as number) > 0) return false;
-    const { reads, writes, keyOf, sawNothing, isEmpty } = this.#table;
+    const { reads, writes, keyOf, nullReadKeys, isEmpty } = this.#table;
     for (const version of reads[transaction] as number[]) {
       if (this.#store[keyOf[version] as number] !== version) return false;
     }
-    for (const key of sawNothing[transaction] as number[]) {
+    for (const key of nullReadKeys[transaction] as number[]) {
       if (isEmpty[this.#store[key] as number] === 0) return false;
     }
     for (const version of writes[transaction] as number[]) {
@@ -229,7 +242,10 @@ class Placement {
     });
   }
 
-  /** It writes over a null that another may have to see first: so its commit is a choice. */
+  /**
+   * Whether the transaction overwrites a null that another one may have to read first. Its commit
+   * is then a choice.
+   */
   #hidesNull(transaction: number): boolean {
     const { writes, keyOf, isEmpty } = this.#table;
     return (writes[transaction] as number[]).some((version) => {
@@ -243,7 +259,10 @@ class Placement {
     return (this.#table.reads[transaction] as number[]).includes(version);
   }
 
-  /** Another write has to come first, as it ends before the last reader of this one begins. */
+  /**
+   * Whether another write of the key must come first, because its span ends before the last reader
+   * of this version can begin.
+   */
   #isTooEarly(key: number, version: number): boolean {
     const first = this.#lastWrites.first(key);
     const other = first === version ? this.#lastWrites.after(first) : first;
@@ -253,9 +272,10 @@ class Placement {
   }
 
   /**
-   * Whatever order there is from here, there is one in which this transaction is next: it changes
-   * nothing, or nobody else may write its keys before it, or nobody reads what it writes; and
-   * it takes no null from those who have yet to see one.
+   * Whether the transaction can begin without branching: if any valid order continues from here,
+   * then one continues with this transaction. That holds if it writes nothing, or if each of its
+   * writes is either the only possible next write of its key or is never read. It must also not
+   * overwrite a null that another transaction has yet to read.
    */
   #isFree(transaction: number): boolean {
     const { writes, keyOf, readersOf, isTold, isEmpty } = this.#table;
@@ -275,7 +295,7 @@ class Placement {
     return !this.#placing.snapshot || this.#canCommit(transaction);
   }
 
-  /** No other write of the key may come before it. */
+  /** Whether the spans rule out any other write of the key before this version. */
   #isSole(key: number, version: number): boolean {
     const { from, to } = this.#placing;
     const { writerOf } = this.#table;
@@ -402,8 +422,8 @@ class StateHash {
 }
 
 /**
- * Tracks the pending reads of null on deleted keys, and the deletes that remain for them. Such a
- * read identifies no version: the initial one explains it, and so does any delete.
+ * Tracks the pending reads of null on deleted keys, and the deletes that can still serve them. Such
+ * a read identifies no version: the initial version explains it, and so does any delete.
  */
 class NullReads {
   readonly #table: VersionTable;
@@ -414,15 +434,15 @@ class NullReads {
   /** Reads of transactions that have not begun, by key, ordered by earliest and by latest time. */
   readonly #firstReads: OpenItems;
   readonly #lastReads: OpenItems;
-  /** Deletes that are not committed, by key and by their first moment. */
+  /** Uncommitted deletes, by key, ordered by earliest time. */
   readonly #deletes: OpenItems;
 
   constructor(table: VersionTable, spans: Spans) {
-    const { sawNothing, keys, keyOf, writerOf, isEmpty } = table;
+    const { nullReadKeys, keys, keyOf, writerOf, isEmpty } = table;
     this.#table = table;
     this.#spans = spans;
-    this.#readsOf = sawNothing.map((on, reader) => on.map(() => this.#readerOf.push(reader) - 1));
-    const keyOfRead = Int32Array.from(sawNothing.flat());
+    this.#readsOf = nullReadKeys.map((on, reader) => on.map(() => this.#readerOf.push(reader) - 1));
+    const keyOfRead = Int32Array.from(nullReadKeys.flat());
     const readsBy = (moments: Float64Array): OpenItems => {
       const order = Float64Array.from(this.#readerOf, (reader) => moments[reader] as number);
       return new OpenItems(order, keyOfRead, keys);
@@ -435,12 +455,12 @@ class NullReads {
     this.#deletes = new OpenItems(order, lists, keys + 1);
   }
 
-  /** A transaction other than the version's writer has yet to read null on its key. */
+  /** Whether a transaction other than the version's writer has yet to read null from its key. */
   isAwaited(version: number): boolean {
     return this.#other(this.#firstReads, version) !== undefined;
   }
 
-  /** Such a transaction may read before the version is written. */
+  /** Whether such a pending read of null may happen before the version is written. */
   isAwaitedBefore(version: number): boolean {
     const { from, to } = this.#spans;
     const reader = this.#other(this.#firstReads, version);
@@ -448,7 +468,10 @@ class NullReads {
     return reader !== undefined && (from[reader] as number) <= (to[writer] as number);
   }
 
-  /** After this version, no delete would come in time for some pending read of null. */
+  /**
+   * Whether writing this version would leave a pending read of null with no delete early enough to
+   * serve it.
+   */
   strands(version: number): boolean {
     const { isEmpty, keyOf, writerOf } = this.#table;
     const reader = this.#other(this.#lastReads, version);
@@ -531,7 +554,7 @@ class OpenItems {
     if (next !== -1) this.#before[next] = before;
   }
 
-  /** Puts back the item that was taken last. */
+  /** Restores the item that was removed last. */
   putBack(item: number): void {
     const [next, before] = [this.#next[item] as number, this.#before[item] as number];
     this.#next[before] = item;

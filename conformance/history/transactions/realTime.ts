@@ -1,14 +1,16 @@
 /**
- * Which transactions came before which by time: one ended before the other began, anywhere or in
- * one process. Only edges that no others imply are kept, by a frontier of the latest that have ended: a handful for each
- * transaction rather than all pairs.
+ * Computes the edges that order transactions by time: one ended before the other began, either
+ * globally or within one process. Transitively implied edges are omitted by tracking a frontier of
+ * the latest completed transactions, which yields a few edges per transaction instead of all pairs.
  */
 import type { Operation, ProcessName } from '../operation.ts';
 import type { IsolationLevel } from '../consistency.ts';
 import { Interner } from '../interner.ts';
 import type { Edge } from './transactionEdges.ts';
 
-/** What the level asks of time, beside the versions. */
+/**
+ * Returns the real-time or session edges that the level requires in addition to data dependencies.
+ */
 export function timeEdges(transactions: readonly Operation[], level: IsolationLevel): Edge[] {
   switch (level) {
     case 'strict-serializable':
@@ -26,7 +28,7 @@ export function timeEdges(transactions: readonly Operation[], level: IsolationLe
   }
 }
 
-/** Whoever had ended comes before who begins later, at least where the two share a key. */
+/** Whether the level enforces real-time order, at least between transactions that share a key. */
 export function isInTimeOnKeys(level: IsolationLevel): boolean {
   return (
     level === 'strict-serializable' ||
@@ -35,7 +37,10 @@ export function isInTimeOnKeys(level: IsolationLevel): boolean {
   );
 }
 
-/** Each process does one thing after the other; what has no answer may take effect later. */
+/**
+ * Orders the transactions of each process. A transaction with an unknown outcome may take effect
+ * later, so it precedes none of the others.
+ */
 function sessionEdges(transactions: readonly Operation[]): Edge[] {
   const last = new Map<ProcessName, number>();
   const begins = (at: number): number => (transactions[at] as Operation).invoke;
@@ -61,7 +66,7 @@ export function sessionsOf(transactions: readonly Operation[]): number[][] {
   return [...sessions.values()].map((session) => session.sort(byCall));
 }
 
-/** Only between transactions that touch a common key. */
+/** Returns real-time edges only between transactions that access a common key. */
 function itemEdges(transactions: readonly Operation[]): Edge[] {
   const table = new Interner();
   const byKey = new Map<number, number[]>();
@@ -89,7 +94,8 @@ function frontierEdges(transactions: readonly Operation[], members: readonly num
   for (const to of byCall) {
     while (ended < byEnd.length && ends(byEnd[ended] as number) < begins(to)) {
       const late = byEnd[ended] as number;
-      // Whoever ended before this one began is implied by it.
+      // A transaction that ended before this one began is ordered through it, so it leaves the
+      // frontier.
       frontier = frontier.filter((at) => ends(at) >= begins(late));
       frontier.push(late);
       ended += 1;

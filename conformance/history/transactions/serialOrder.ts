@@ -1,13 +1,16 @@
 /**
- * An order that respects dependencies. Among those that may come next, the one that ended first goes
- * first, as databases mostly order commits so.
+ * Topological sorting of transactions. Among the transactions that may come next, the one that
+ * ended first is chosen, because databases usually commit in that order.
  */
 import type { Operation } from '../operation.ts';
 import { momentsOf } from './isolation.ts';
 import type { Arc } from '../../value/components.ts';
 import type { Edge } from './transactionEdges.ts';
 
-/** An order that respects the edges, else by time; shorter than all where they are cyclic. */
+/**
+ * Sorts the nodes topologically, breaking ties by `ends`. The result omits some nodes if the edges
+ * are cyclic.
+ */
 export function orderOf(ends: Float64Array, edges: Iterable<Arc>): number[] {
   const waits = new Int32Array(ends.length);
   const after: number[][] = Array.from({ length: ends.length }, () => []);
@@ -30,7 +33,7 @@ export function orderOf(ends: Float64Array, edges: Iterable<Arc>): number[] {
   return order;
 }
 
-/** A heap of transactions by when they ended. */
+/** A min-heap of transactions, ordered by end time. */
 class Ready {
   readonly #ends: Float64Array;
   readonly #heap: number[] = [];

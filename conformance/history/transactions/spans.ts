@@ -1,25 +1,27 @@
 /**
- * When each transaction took effect: at a moment between its call and its return, not before what it
- * depends on. On one key a write and its readers stand together (no other write of the key between
- * them), so of two such groups one lies wholly before the other's write. Where the moments leave one
- * way only, it narrows the moments of both, and so on until nothing changes. This holds for orders
- * in which transactions take effect one at a time.
+ * Narrows the time span in which each transaction took effect, by constraint propagation.
+ *
+ * A transaction takes effect between its call and its return, and after its dependencies. On one
+ * key, a write and its readers form a group that no other write can interrupt, so of any two
+ * groups, one lies entirely before the other's write. If the spans allow only one order of two
+ * groups, the spans of both are narrowed. This repeats until nothing changes. It is valid only for
+ * orders in which transactions take effect one at a time.
  */
 import type { Arc } from '../../value/components.ts';
 import type { Operation } from '../operation.ts';
 import { orderOf } from './serialOrder.ts';
 import type { KeyWriters } from './keyWriters.ts';
 
-/** Rounds of narrowing; most histories need a handful. */
+/** The most rounds of narrowing. Most histories need only a few. */
 const roundsMax = 30;
 
-/** By transaction: not before, and not after. */
+/** The earliest and the latest time at which each transaction can take effect. */
 export interface Spans {
   readonly from: Float64Array;
   readonly to: Float64Array;
 }
 
-/** Moments as narrow as the facts make them; undefined where no order in real time is left. */
+/** Returns the narrowed spans, or undefined if no order respects real time. */
 export function narrowedSpans(
   transactions: readonly Operation[],
   edges: readonly Arc[],
@@ -41,7 +43,10 @@ export function narrowedSpans(
   return moments;
 }
 
-/** Edges in the order of where they begin: one pass carries bounds along whole chains. */
+/**
+ * Sorts edges by the topological position of their source, so that one pass propagates bounds along
+ * whole chains. The result holds `from` and `to` alternately.
+ */
 function inOrder(order: readonly number[], edges: readonly Arc[]): Int32Array {
   const place = new Int32Array(order.length);
   order.forEach((at, index) => {
@@ -68,7 +73,10 @@ function alongEdges({ from, to }: Spans, edges: Int32Array): boolean {
   return changed;
 }
 
-/** The last call of a group, as it is narrowed: its write cannot come wholly after an earlier end. */
+/**
+ * The latest start among the current spans of a write and its readers. The group cannot be complete
+ * before that time.
+ */
 function lastOf({ from }: Spans, writer: number, readers: readonly number[]): number {
   let last = from[writer] as number;
   for (const reader of readers) last = Math.max(last, from[reader] as number);
@@ -76,8 +84,10 @@ function lastOf({ from }: Spans, writer: number, readers: readonly number[]): nu
 }
 
 /**
- * Group a stands before group c where c cannot stand before a: a's write is over before c's last
- * read begins. Then c's write comes after all of a, and all of a before the end of c's write.
+ * Narrows the spans so that the groups of one key do not interleave, and returns whether any
+ * changed. Group a must precede group c if a's write ends before c's last member begins. In that
+ * case c's write starts after all members of a have started, and all members of a end by the end of
+ * c's write.
  */
 function apart(moments: Spans, { writers, readers }: KeyWriters): boolean {
   const { from, to } = moments;
@@ -118,7 +128,7 @@ function apart(moments: Spans, { writers, readers }: KeyWriters): boolean {
   return changed;
 }
 
-/** The best two, so that one of them can be left out. */
+/** Tracks the two best values, so that it can return the best value without a given contributor. */
 class Two {
   readonly #none: number;
   readonly #better: (a: number, b: number) => boolean;
@@ -144,7 +154,7 @@ class Two {
   }
 }
 
-/** Of indexes by what they stand for, which may be infinite. */
+/** Compares two indexes by their values, which may be infinite. */
 function compare(values: readonly number[], a: number, b: number): number {
   const [one, other] = [values[a] as number, values[b] as number];
   return one < other ? -1 : one > other ? 1 : 0;

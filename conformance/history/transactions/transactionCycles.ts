@@ -1,12 +1,14 @@
-// Shortest cycles in a graph of transactions, operations or versions, by a breadth-first search in each
-// strongly connected component.
+// Finds shortest cycles in a graph of transactions, operations or versions, by breadth-first search
+// in each strongly connected component.
 
 import { adjacency, components, type Arc } from '../../value/components.ts';
 
-/** Searches start from at most so many members of a component. */
+/** The most nodes of one component from which a search starts. */
 const startsMax = 100;
 
-/** The shortest cycle of a graph, as its edges in order; undefined where there is none. */
+/**
+ * Returns the edges of the shortest cycle found, in order, or undefined if the graph is acyclic.
+ */
 export function shortestCycle<E extends Arc>(size: number, edges: readonly E[]): E[] | undefined {
   let best: E[] | undefined;
   const out = adjacency(size, edges);
@@ -20,12 +22,12 @@ export function shortestCycle<E extends Arc>(size: number, edges: readonly E[]):
   return best;
 }
 
-/** The shortest way from `start` back to it. */
+/** Returns the shortest path from `start` back to itself. */
 function cycleFrom<E extends Arc>(start: number, out: readonly (readonly E[])[]): E[] | undefined {
   return pathBetween(start, (node) => node === start, out);
 }
 
-/** The shortest way of one edge or more. */
+/** Returns the shortest non-empty path from `start` to a node that satisfies `isEnd`. */
 export function pathBetween<E extends Arc>(
   start: number,
   isEnd: (node: number) => boolean,
@@ -50,7 +52,9 @@ export function pathBetween<E extends Arc>(
   return undefined;
 }
 
-/** The shortest cycle with exactly one edge of `single`, the rest from `others`. */
+/**
+ * Returns the shortest cycle that has exactly one edge from `single` and the rest from `others`.
+ */
 export function cycleWithOne<E extends Arc>(
   size: number,
   single: readonly E[],

@@ -1,8 +1,8 @@
 /**
- * What transactions tell about their order. Every written value is new for its key, so a read
- * names the transaction it read from. Only certain facts become edges: what is found later as a
- * cycle is an anomaly in every order of the versions; versions whose order nothing tells stay
- * unordered, so an anomaly between them may be missed.
+ * Infers the dependency graph of a transaction history. Every value is written at most once to a
+ * key, so a read identifies its writer. Only certain dependencies become edges, so a cycle among
+ * them is an anomaly under every version order. Versions whose order the reads do not reveal stay
+ * unordered, so this graph alone may miss an anomaly between them.
  */
 import { Interner, sameValue, showValue } from '../interner.ts';
 import { HistoryError, OperationError, type Operation } from '../operation.ts';
@@ -10,34 +10,41 @@ import { printable } from '../printable.ts';
 import { AppendedLists, misplaced, withoutOwn, type ListFault } from './appendedLists.ts';
 import { keyWriters, pushTo, type Access, type KeyWriters, type Write } from './keyWriters.ts';
 
-/** What orders two transactions: versions, or that one was over before the other began. */
+/** Why one transaction precedes another: a data dependency, session order or real time. */
 type EdgeKind = 'ww' | 'wr' | 'rw' | 'process' | 'realtime';
 
 export interface Edge {
   readonly from: number;
   readonly to: number;
   readonly kind: EdgeKind;
-  /** For messages: the key, or nothing where time orders them. */
+  /** The key of a data dependency, for messages. Absent for session and real-time edges. */
   readonly key?: unknown;
 }
 
 export interface DirectAnomaly {
   readonly anomaly:
     'G1a' | 'G1b' | 'future-read' | 'internal' | 'phantom' | 'lost-update' | ListFault;
-  /** Read committed allows it: one transaction may see another commit between two reads. */
+  /**
+   * Whether read committed allows the anomaly, as it does a non-repeatable read or a lost update.
+   */
   readonly committed: boolean;
   readonly reason: string;
   readonly operations: readonly Operation[];
 }
 
 export interface Dependencies {
-  /** Those that took effect: ok, or unknown and seen by another, or perhaps seen as a null. */
+  /**
+   * The transactions that took effect: those that succeeded, and those with an unknown outcome
+   * whose writes were read, or whose deletes may have been.
+   */
   readonly transactions: readonly Operation[];
   readonly edges: readonly Edge[];
   readonly direct: readonly DirectAnomaly[];
-  /** Of each key who wrote it, and for each of them who else read that version. */
+  /** The writers of each key, and the other transactions that read each version. */
   readonly keys: readonly KeyWriters[];
-  /** False where facts were too many to keep them all, or a read may be of several versions. */
+  /**
+   * False if edges were dropped because there were too many, or if a read matches several versions.
+   */
   readonly whole: boolean;
 }
 
@@ -55,18 +62,22 @@ interface ReaderOptions {
 export class DependencyReader {
   readonly #table = new Interner();
   readonly #accesses: Access[] = [];
-  /** Key -> value -> who wrote it. */
+  /**
+   * The write of each value, by key and then by value. Deletes are stored under negative values.
+   */
   readonly #writers = new Map<number, Map<number, Write>>();
-  /** Key -> version -> who read that version and wrote the next one. */
+  /** The transactions that directly overwrote each version, by key and then by version. */
   readonly #next = new Map<number, Map<number, Access[]>>();
   readonly #edges: Edge[] = [];
   readonly #direct: DirectAnomaly[] = [];
-  /** How many edges reads of initial versions have made. */
+  /** The number of rw edges that reads of initial versions have produced. */
   #initial = 0;
-  /** Keys to which null was written: a read of null does not tell which version it saw. */
+  /**
+   * The keys to which null was written. A read of null from such a key does not identify a version.
+   */
   readonly #emptied = new Set<number>();
   #ambiguous = false;
-  /** Where transactions append: then every key is a list. */
+  /** Set for a list-append workload, in which every key is a list. */
   #lists: AppendedLists | undefined;
   readonly #options: ReaderOptions;
   /** The interned initial value of registers. */
@@ -101,7 +112,7 @@ export class DependencyReader {
     const keys = keyWriters({
       accesses: this.#accesses,
       writers: this.#writers,
-      emptied: this.#emptied,
+      deletedKeys: this.#emptied,
       table: this.#table,
       lists: this.#lists,
       place,
@@ -165,7 +176,10 @@ export class DependencyReader {
     return access;
   }
 
-  /** The version that a list shows: its last element before those of the transaction itself. */
+  /**
+   * Returns the version that a list read observed: the last element before the transaction's own
+   * appends.
+   */
   #listVersion(access: Access, key: number, result: unknown, lists: AppendedLists): number {
     const elements = Array.isArray(result) ? result : [];
     const all = elements.map((element) => this.#table.intern(element));
@@ -191,7 +205,7 @@ export class DependencyReader {
 
   /** Drops the elements of a dirty read that may have been rolled back. */
   #committedPart(access: Access, key: number, list: readonly number[]): readonly number[] {
-    // Duplicates are an anomaly regardless of who wrote them.
+    // Duplicates are an anomaly regardless of which transaction wrote them.
     if (new Set(list).size < list.length) return list;
     const name = this.#table.value(key);
     // Stronger levels find a future read inside a list as a cycle through a wr edge.
@@ -206,7 +220,10 @@ export class DependencyReader {
     return list.filter((element) => !this.#isUncommitted!(name, this.#table.value(element)));
   }
 
-  /** The order of versions that the lists show: who wrote after whom, and over what was read. */
+  /**
+   * Derives the version order from the lists that were read: adds ww edges, and records the
+   * transactions that overwrote each version.
+   */
   #followLists(lists: AppendedLists, committed: readonly Access[]): void {
     const late = new Map<number, Access[]>();
     for (const access of committed) {
@@ -249,7 +266,7 @@ export class DependencyReader {
       values.forEach((value, index) => {
         const write = { access, final: index === values.length - 1 };
         const there = writers.get(value);
-        // What failed wrote nothing: it may be sent again.
+        // A failed transaction wrote nothing, so its values may be reused in a retry.
         if (there !== undefined && failed) return;
         if (there !== undefined && there.access.operation.status !== 'fail') {
           this.#refuseTwice(key, value, there.access, access);
@@ -273,9 +290,10 @@ export class DependencyReader {
   }
 
   /**
-   * ok transactions, and unknown ones whose writes were seen (by whomever: they took effect). An
-   * unknown delete counts where anybody saw null on its key. That forbids no order: it has no end and
-   * no reads, so it may come after all others, which is as good as never.
+   * Returns the transactions that took effect: those that succeeded, and those with an unknown
+   * outcome whose writes were read. A delete with an unknown outcome is included if any transaction
+   * read null from its key. That excludes no order: it has no end time and no reads, so it can be
+   * ordered last, which is equivalent to never taking effect.
    */
   #committed(): Access[] {
     const seen = new Set<Access>();
@@ -312,7 +330,10 @@ export class DependencyReader {
     this.#tell('incompatible-order', what, key, lost, [writer]);
   }
 
-  /** Whoever wrote an element of a list that was read took effect. */
+  /**
+   * Marks the writer of a list element that was read as having taken effect. Reports an anomaly if
+   * the writer failed or does not exist.
+   */
   #shown(key: number, element: number, seen: Set<Access>): void {
     const writer = this.#writers.get(key)?.get(element)?.access;
     if (writer?.operation.status === 'info') seen.add(writer);
@@ -326,7 +347,10 @@ export class DependencyReader {
       this.#tell('G1a', 'or another read a write that failed:', key, element, [writer, reader]);
   }
 
-  /** Who wrote the version after the one it read. Two of one version: one update is lost. */
+  /**
+   * Records a read-modify-write as the successor of the version that it read. Two successors of one
+   * version are a lost update.
+   */
   #followers(access: Access): void {
     for (const [key, value] of access.reads) {
       if (!access.writes.has(key) || this.#isAmbiguous(key, value)) continue;
@@ -378,7 +402,8 @@ export class DependencyReader {
         this.#edges.push({ from: write.access.at, to: reader.at, kind: 'ww', key: name });
       }
     }
-    // Every write comes after the initial version; after another only who read it first.
+    // Every write follows the initial version. Any other version is known to precede only its
+    // recorded successors.
     const isFirst = value === 0 && this.#lists === undefined;
     const over = isFirst ? this.#writersOf(key) : (this.#next.get(key)?.get(value) ?? []);
     for (const next of over) {
@@ -387,7 +412,7 @@ export class DependencyReader {
     }
   }
 
-  /** All that wrote the key; nobody where the facts have become too many. */
+  /** Returns all writers of the key, or none once `initialMax` is exceeded. */
   #writersOf(key: number): readonly Access[] {
     const writers = [...(this.#writers.get(key)?.values() ?? [])];
     this.#initial += writers.length;
@@ -410,7 +435,10 @@ export class DependencyReader {
   }
 }
 
-/** Keys hold lists where transactions append, or where all that is there was read as one. */
+/**
+ * Whether the keys hold lists: some transaction appends, or none writes and some read returns a
+ * list.
+ */
 function holdsLists(history: readonly Operation[]): boolean {
   const has = (wanted: string): boolean =>
     history.some(({ value }) => {
@@ -422,7 +450,9 @@ function holdsLists(history: readonly Operation[]): boolean {
   );
 }
 
-/** Reads of initial versions make an edge to every writer of the key, at most so many in all. */
+/**
+ * A read of an initial version adds an edge to every writer of its key. This limits their total.
+ */
 const initialMax = 2_000_000;
 
 /**

@@ -1,9 +1,10 @@
 /**
- * Transactions over many keys: can their reads be explained at an isolation level? Splitting by
- * key is unsound here, and no order is searched: written values are unique, so dependencies are
- * facts (transactionEdges.ts), and a cycle among them is an anomaly, named after Adya as Elle
- * does. What is reported is wrong in every order. An ok is proved by an order that explains every
- * read (foundOrder.ts) or leaves no cycle (versionOrder.ts), within a budget.
+ * Checks whether the reads of multi-key transactions can be explained at an isolation level.
+ * Partitioning by key would be unsound here. Instead, because written values are unique, the reads
+ * reveal dependencies (transactionEdges.ts), and a forbidden cycle among them is an anomaly, named
+ * after Adya as in Elle. A reported anomaly exists under every order. The verdict `ok` is proved,
+ * within a budget, by an order that explains every read (foundOrder.ts) or by a version order
+ * without cycles (versionOrder.ts).
  */
 import { partitionPoint } from '../../value/partitionPoint.ts';
 import type { IsolationLevel } from '../consistency.ts';
@@ -22,7 +23,7 @@ import type { Contradiction } from './versionOrder.ts';
 
 type CycleName = 'G0' | 'G1c' | 'G-single' | 'G-nonadjacent' | 'G2-item';
 
-/** Only time forbids the cycle: that of one process, or everybody's. */
+/** A cycle that exists only with the session order of a process, or with real-time order. */
 type Timed = `${CycleName}-process` | `${CycleName}-realtime`;
 
 export type AnomalyName =
@@ -56,7 +57,7 @@ export interface TransactionResult {
 }
 
 export interface TransactionOptions {
-  /** Wall time for orders of versions that the reads leave open. Default 10 s. */
+  /** The time limit for searching the version orders that the reads leave open. Default: 10 s. */
   readonly limitMs?: number;
   /** The initial value of every key. Default: null. */
   readonly init?: unknown;
@@ -81,11 +82,11 @@ export function checkTransactions(
   );
   const time = timeEdges(transactions, level);
   const cycle = gravest(transactions.length, edges, time, level);
-  if (cycle !== undefined) anomalies.push(named(cycle, transactions));
+  if (cycle !== undefined) anomalies.push(classifyCycle(cycle, transactions));
   const counts = { level, operations: history.length, anomalies };
   const [first] = anomalies;
   if (first !== undefined) return { verdict: 'violation', ...counts, ...shown(first) };
-  // Read committed has no more to it: any order that extends ww and wr is one of the versions.
+  // These levels need no search: any order that extends ww and wr is a valid version order.
   if (level === 'read-committed' || level === 'read-uncommitted')
     return { verdict: 'ok', ...counts };
   if (isAtomicVisibility(level) && !dependencies.whole && history.length > shortHistoryMax) {
@@ -117,7 +118,10 @@ function isAllowed(anomaly: AnomalyName, atReadCommitted: boolean, level: Isolat
   return isAtomicVisibility(level) && anomaly === 'lost-update';
 }
 
-/** What has no known outcome may take effect at any later time, whenever its client gave up. */
+/**
+ * Drops the return time of an operation with an unknown outcome, which may take effect at any time
+ * after its client gave up.
+ */
 function withoutEnd(operation: Operation): Operation {
   const hasEnd = operation.status === 'info' && operation.return !== null;
   return hasEnd ? { ...operation, return: null } : operation;
@@ -127,7 +131,10 @@ function shown({ reason, operations }: FoundAnomaly) {
   return { reason, operationsInvolved: operations };
 }
 
-/** No anomaly is certain: is there an order of the versions that the level allows? */
+/**
+ * Searches for a version order that the level allows, after the known dependencies showed no
+ * anomaly.
+ */
 function remaining(search: Search): Committed | 'unknown' | FoundAnomaly {
   const { dependencies, level } = search;
   const { transactions, keys, whole } = dependencies;
@@ -136,14 +143,14 @@ function remaining(search: Search): Committed | 'unknown' | FoundAnomaly {
     return { ...lost, anomaly: 'no-version-order', reason: `no-version-order: ${lost.reason}` };
   }
   const inTime = foundOrder(search);
-  if (inTime.outcome === 'found') return committed(transactions, inTime.events);
+  if (inTime.outcome === 'found') return toCommitOrder(transactions, inTime.events);
   const found = withoutCycle(search);
-  // A contradiction among some of the facts is one of all; an order of some proves nothing.
+  // A contradiction is conclusive even if the dependencies are incomplete, but an order is not.
   if (found !== 'unknown' && !('events' in found)) return contradicted(found, transactions, level);
-  if (found !== 'unknown' && whole) return committed(transactions, found.events);
+  if (found !== 'unknown' && whole) return toCommitOrder(transactions, found.events);
   const isLast = whole || level === 'strict-serializable';
   const { outcome, events } = isLast ? inTime : anyOrder(search);
-  if (outcome === 'found') return committed(transactions, events);
+  if (outcome === 'found') return toCommitOrder(transactions, events);
   return outcome === 'none' ? stuck(transactions, events, level) : outcome;
 }
 
@@ -162,13 +169,16 @@ interface Committed {
   readonly order: readonly Operation[];
 }
 
-/** Of begins (2n) and commits (2n + 1) the latter. */
-function committed(transactions: readonly Operation[], events: readonly number[]): Committed {
+/** Extracts the commit order from a sequence of begins (2n) and commits (2n + 1). */
+function toCommitOrder(transactions: readonly Operation[], events: readonly number[]): Committed {
   const commits = events.filter((event) => event % 2 === 1);
   return { order: commits.map((event) => transactions[event >> 1] as Operation) };
 }
 
-/** Every order that the level allows leads to where none of the next transactions can follow. */
+/**
+ * Builds the anomaly for a search in which every allowed order reached a dead end. `events` is the
+ * longest partial order.
+ */
 function stuck(
   transactions: readonly Operation[],
   events: readonly number[],
@@ -186,7 +196,10 @@ function stuck(
   return { anomaly: 'no-version-order', reason, operations };
 }
 
-/** Neither order of two writers is possible, or no choice for several pairs together. */
+/**
+ * Builds the anomaly for two writers that fit in neither order, or for several pairs of writers
+ * that cannot be ordered together.
+ */
 function contradicted(
   { edges, sides }: Contradiction,
   transactions: readonly Operation[],
@@ -196,7 +209,7 @@ function contradicted(
     const all = [...edges, ...side];
     const untimed = all.filter((edge) => !isTime(edge));
     const cycle = gravest(transactions.length, untimed, all.filter(isTime), level);
-    return cycle === undefined ? [] : [named(cycle, transactions)];
+    return cycle === undefined ? [] : [classifyCycle(cycle, transactions)];
   });
   const [one, other] = cycles;
   if (one === undefined || other === undefined) {
@@ -212,12 +225,12 @@ function contradicted(
   };
 }
 
-/** Most operations shown where no smaller set is known. */
+/** The most operations to report when no smaller set is known. */
 const involvedMax = 50;
 
 const isTime = ({ kind }: Edge): boolean => kind === 'process' || kind === 'realtime';
 
-/** A cycle that stands without time, else one with it. */
+/** Finds a forbidden cycle, preferring one that needs no session or real-time edges. */
 function gravest(
   size: number,
   edges: readonly Edge[],
@@ -229,7 +242,7 @@ function gravest(
   return forbiddenCycle(size, [...edges, ...time], level);
 }
 
-function named(cycle: readonly Edge[], transactions: readonly Operation[]): FoundAnomaly {
+function classifyCycle(cycle: readonly Edge[], transactions: readonly Operation[]): FoundAnomaly {
   const count = (kind: Edge['kind']): number => cycle.filter((e) => e.kind === kind).length;
   const name: CycleName =
     count('rw') > 1
@@ -252,7 +265,7 @@ function named(cycle: readonly Edge[], transactions: readonly Operation[]): Foun
   return { anomaly, reason: `${anomaly}: ${steps.join('; ')}`, operations };
 }
 
-/** No two rw follow each other: what snapshot isolation forbids. */
+/** Whether the cycle has no two adjacent rw edges, in which case snapshot isolation forbids it. */
 function apart(cycle: readonly Edge[]): boolean {
   return cycle.every(({ kind }, at) => kind !== 'rw' || cycle.at(at - 1)?.kind !== 'rw');
 }
@@ -281,8 +294,8 @@ const ends: Moment = ({ return: end }) => end ?? Infinity;
  * Finds a read of null after a completed write of its key, with no possible delete between them.
  * Only valid for levels that respect real time on each key.
  *
- * Such a read names no version, so it lies on no dependency cycle, and a search would have to try
- * every order to reject it.
+ * Such a read identifies no version, so it lies on no dependency cycle, and a search would have to
+ * try every order to reject it.
  */
 function lostWrite(
   transactions: readonly Operation[],
@@ -290,13 +303,13 @@ function lostWrite(
 ): LostWrite | undefined {
   const named = (all: readonly number[]): Operation[] =>
     all.map((at) => transactions[at] as Operation);
-  for (const { key, writers, emptied, sawNothing } of keys) {
-    if (sawNothing.length === 0) continue;
-    const deleters = new Set(emptied);
-    const puts = named(writers.filter((writer) => !deleters.has(writer)));
+  for (const { key, writers, deleters, nullReaders } of keys) {
+    if (nullReaders.length === 0) continue;
+    const deleterSet = new Set(deleters);
+    const puts = named(writers.filter((writer) => !deleterSet.has(writer)));
     const lastPut = latestAmong(puts, { sortedBy: ends, latestBy: begins });
-    const lastDelete = latestAmong(named(emptied), { sortedBy: begins, latestBy: ends });
-    for (const reader of named(sawNothing)) {
+    const lastDelete = latestAmong(named(deleters), { sortedBy: begins, latestBy: ends });
+    for (const reader of named(nullReaders)) {
       const put = lastPut((each) => ends(each) < begins(reader));
       const deleted = lastDelete((each) => begins(each) <= ends(reader));
       if (put === undefined || (deleted !== undefined && ends(deleted) >= begins(put))) continue;
@@ -310,8 +323,8 @@ function lostWrite(
 }
 
 /**
- * Returns the latest of the operations that are early enough, which must be a prefix of the sorted
- * ones.
+ * Returns a lookup of the latest operation that satisfies `isEarly`. That predicate must hold for a
+ * prefix of the operations in `sortedBy` order.
  */
 function latestAmong(
   all: readonly Operation[],

@@ -1,12 +1,13 @@
 /**
- * The orders of versions that the reads leave open. For two writers of a key one came first: if
- * a, then b wrote over it, and whoever read a's version came before b's write. Every such pair is
- * a choice between two sets of edges, and the level holds iff some choice for all pairs leaves its
- * graph (isolation.ts) without a cycle.
+ * Searches the version orders that the reads leave open. Of two writers a and b of a key, one came
+ * first. If a did, then b overwrote it, and every reader of a's version precedes b. Each pair of
+ * writers is therefore a choice between two sets of edges, and the level holds iff some choice for
+ * all pairs leaves its graph (isolation.ts) acyclic.
  *
- * Choices that one side of which makes a cycle are no choices; they are settled first, again and
- * again. What stays open is tried, nearest to the order of time first, and taken back. That is
- * complete; deciding it is NP-hard, so it has a budget.
+ * If one side of a pair would close a cycle, the other side is forced. Forced choices are
+ * propagated to a fixed point, and the remaining pairs are searched by backtracking, starting with
+ * the side closer to time order. The search is complete, but the problem is NP-hard, so it has a
+ * budget.
  */
 import { components, type Arc } from '../../value/components.ts';
 import { momentOf, momentsOf } from './isolation.ts';
@@ -19,15 +20,15 @@ export interface OpenOrder {
   readonly snapshot: boolean;
   readonly edges: readonly Edge[];
   readonly keys: readonly KeyWriters[];
-  /** Which comes first where both may: place in some likely order, by transaction. */
+  /** Each transaction's position in a likely order, which decides the side to try first. */
   readonly likely: ArrayLike<number>;
   readonly untilMs: number;
 }
 
 export interface Contradiction {
-  /** Dependencies known where neither side of a pair was possible. */
+  /** The dependencies that were known when the contradiction was found. */
   readonly edges: readonly Edge[];
-  /** The two sides; absent where the contradiction is of several choices together. */
+  /** The two impossible sides of a pair. Absent if the contradiction involves several pairs. */
   readonly sides?: readonly [readonly Edge[], readonly Edge[]];
 }
 
@@ -36,16 +37,18 @@ interface Pair {
   readonly second: readonly Edge[];
 }
 
-/** Closures of more nodes, and more pairs, cost more than they are worth. */
+/** Beyond these limits, the transitive closure and the list of pairs are too expensive. */
 const openNodesMax = 6000;
 const pairsMax = 300_000;
 
-/** All edges, chosen ones included, that leave no cycle. */
+/** An acyclic set of edges: the known dependencies and the chosen side of every pair. */
 interface Settled {
   readonly chosen: readonly Edge[];
 }
 
-/** A choice, a contradiction, or `unknown` where the budget is spent or the history too large. */
+/**
+ * Returns a solution, a contradiction, or `unknown` if time runs out or the history is too large.
+ */
 export function settle(open: OpenOrder): Settled | 'unknown' | Contradiction {
   const nodes = open.snapshot ? 2 * open.size : open.size;
   if (nodes > openNodesMax) return 'unknown';
@@ -73,7 +76,7 @@ function pairsOf({ keys, likely }: OpenOrder): Pair[] | undefined {
   return pairs;
 }
 
-/** `from` wrote before `to`. */
+/** Returns the edges that follow if `from` wrote the key before `to`. */
 function side(key: unknown, from: number, to: number, readers: readonly number[]): Edge[] {
   const edges: Edge[] = [{ from, to, kind: 'ww', key }];
   for (const reader of readers) {
@@ -103,7 +106,10 @@ function tried(
   return { edges };
 }
 
-/** Settles what has one side only; gives what stays open. `edges` grows by what is settled. */
+/**
+ * Propagates forced choices, appending their edges to `edges`. Returns the pairs that remain open,
+ * or a contradiction.
+ */
 function settled(
   open: OpenOrder,
   reach: Reach,
@@ -183,20 +189,20 @@ class Reach {
 }
 
 const roundsMax = 40;
-/** Larger clusters take too long to settle. */
+/** Larger clusters take too long to solve exactly. */
 const clusterMax = 1000;
 
-/** Begins (2n) and commits (2n + 1) of an order; where transactions do both at once, commits. */
+/** The begins (2n) and commits (2n + 1) of an order. Without snapshots, it lists only commits. */
 interface Repaired {
   readonly events: readonly number[];
 }
 
 /**
- * Decides a long history. All versions are put in a likely order, and the transactions that then
- * lie on a cycle are settled exactly, cluster by cluster. Clusters are small, because the members
- * of a cycle mostly ran at the same time. This repeats, joining clusters that touch, until no cycle
- * is left, which proves the level. A cluster without an order of its own refutes it, since an order
- * of the whole history would include one.
+ * Decides a long history by repairing a guess. All versions are put in a likely order, and the
+ * transactions that then lie on a cycle are solved exactly, cluster by cluster. Clusters are small,
+ * because the members of a cycle usually ran at the same time. This repeats, merging clusters that
+ * overlap, until no cycle is left, which proves that the level holds. A cluster without a valid
+ * order refutes the level, since an order of the whole history would include one.
  */
 export function repairedOrder(open: OpenOrder): Repaired | 'unknown' | Contradiction {
   const place = ranks(open.likely);
@@ -231,7 +237,9 @@ export function repairedOrder(open: OpenOrder): Repaired | 'unknown' | Contradic
   return 'unknown';
 }
 
-/** Settles a cluster and orders its members so; undefined where that worked. */
+/**
+ * Solves a cluster in isolation and reorders its members in `place`. Returns undefined on success.
+ */
 function settledAlone(
   open: OpenOrder,
   members: readonly number[],
@@ -289,10 +297,10 @@ function restricted(
       key,
       writers: within(writers),
       readers: kept.map((at) => within(readers[at] as readonly number[])),
-      told: within(others.told),
+      orderedWriters: within(others.orderedWriters),
       initial: within(others.initial),
-      emptied: within(others.emptied),
-      sawNothing: within(others.sawNothing),
+      deleters: within(others.deleters),
+      nullReaders: within(others.nullReaders),
     },
   ];
 }
@@ -302,7 +310,10 @@ interface Guess extends Edge {
   readonly over: number;
 }
 
-/** Adds the writers of what a cycle's members read, because those writes may have to move. */
+/**
+ * Adds to each cycle's set the writers of the versions that its members read, because those writes
+ * may have to move.
+ */
 function withSources(sets: readonly Set<number>[], guessed: readonly Guess[]): void {
   const home = new Map<number, Set<number>>();
   for (const set of sets) for (const member of set) home.set(member, set);
@@ -341,7 +352,7 @@ function ranks(likely: ArrayLike<number>): Int32Array {
   return place;
 }
 
-/** Sets of transactions that only grow together. */
+/** Disjoint sets of transactions, which can be merged but never split. */
 class Clusters {
   readonly #of: Int32Array;
   readonly #members = new Map<number, number[]>();
@@ -371,7 +382,7 @@ class Clusters {
     this.#touched.add(name);
   }
 
-  /** Those that joined something since they were last asked for. */
+  /** Returns the clusters that were created or merged since the last call. */
   changed(): number[][] {
     const found = [...this.#touched].map((name) => this.#members.get(name) as number[]);
     this.#touched.clear();

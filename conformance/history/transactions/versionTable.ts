@@ -1,27 +1,30 @@
 /**
- * Transactions as numbers, for the search of an order: which versions each one read, and which it
- * wrote. Every version has one writer; each key begins with a version that nobody wrote.
+ * A numeric form of the transactions for the order search: the versions that each one read and
+ * wrote. Every version has one writer, except the initial version of each key, which has none.
  */
 import type { KeyWriters } from './keyWriters.ts';
 
 export interface VersionTable {
-  /** How many transactions there are. */
+  /** The number of transactions. */
   readonly size: number;
   readonly keys: number;
-  /** By transaction the versions it read, and those it wrote. */
+  /** For each transaction, the versions that it read and the versions that it wrote. */
   readonly reads: readonly (readonly number[])[];
   readonly writes: readonly (readonly number[])[];
-  /** By version. The first version of key k is k itself. */
+  /** The key of each version. The initial version of key k has the number k. */
   readonly keyOf: Int32Array;
-  /** By version who wrote it; -1 for the first ones. */
+  /** The writer of each version, or -1 for an initial version. */
   readonly writerOf: Int32Array;
   readonly readersOf: readonly (readonly number[])[];
-  /** By version whether it is known what comes before it. */
+  /** For each version, 1 if list reads determine the version that precedes it. */
   readonly isTold: Uint8Array;
-  /** By version whether it is null where that does not tell one version from others. */
+  /**
+   * For each version, 1 if it is a delete or an initial version, which a read of null cannot tell
+   * apart.
+   */
   readonly isEmpty: Uint8Array;
-  /** By transaction the keys of which it saw such a version. */
-  readonly sawNothing: readonly (readonly number[])[];
+  /** For each transaction, the deleted keys from which it read null. */
+  readonly nullReadKeys: readonly (readonly number[])[];
 }
 
 export function versionTable(size: number, keys: readonly KeyWriters[]): VersionTable {
@@ -41,9 +44,9 @@ export function versionTable(size: number, keys: readonly KeyWriters[]): Version
   readersOf.forEach((readers, version) => {
     for (const reader of readers) (reads[reader] as number[]).push(version);
   });
-  const sawNothing: number[][] = Array.from({ length: size }, () => []);
+  const nullReadKeys: number[][] = Array.from({ length: size }, () => []);
   keys.forEach((each, key) => {
-    for (const reader of each.sawNothing) (sawNothing[reader] as number[]).push(key);
+    for (const reader of each.nullReaders) (nullReadKeys[reader] as number[]).push(key);
   });
   const marked = (of: (key: KeyWriters) => readonly number[], first: 0 | 1): Uint8Array => {
     const sets = keys.map((key) => new Set(of(key)));
@@ -53,9 +56,9 @@ export function versionTable(size: number, keys: readonly KeyWriters[]): Version
     });
   };
   return {
-    isTold: marked(({ told }) => told, 0),
-    isEmpty: marked(({ emptied }) => emptied, 1),
-    sawNothing,
+    isTold: marked(({ orderedWriters }) => orderedWriters, 0),
+    isEmpty: marked(({ deleters }) => deleters, 1),
+    nullReadKeys,
     size,
     keys: keys.length,
     reads,
