@@ -1,7 +1,8 @@
 /**
- * Session guarantees that two operations break: the version of the later is certainly older than that
- * of the earlier. Certain is the order of log positions where both writes have one, else that a write
- * ended before the other began. A read that several writes may have served counts if all are older.
+ * Finds pairs of operations in one session that violate a session guarantee: the later operation's
+ * version is certainly older than the earlier one's. One write is certainly older than another if
+ * its log position is lower or, unless both have a position, if it ended before the other began. A
+ * read that several writes may have served is a violation only if all of them are older.
  */
 import type { SessionGuarantee } from '../consistency.ts';
 import type { Operation } from '../operation.ts';
@@ -14,7 +15,10 @@ export interface BrokenPair {
   readonly later: Operation;
 }
 
-/** Of some writes: the highest position, the last end, and the last end of those without a position. */
+/**
+ * Upper bounds for a set of writes: the highest log position, the latest end, and the latest end
+ * among the writes without a position.
+ */
 interface Reach {
   readonly position: number;
   readonly end: number;
@@ -41,7 +45,10 @@ interface Met {
   readonly by: Operation;
 }
 
-/** Versions that a session met. "Older" is not transitive, so the last one does not stand for all; these three do. */
+/**
+ * The newest versions that a session has read or written. "Older" is not transitive, so no single
+ * version represents them all, but these three together do.
+ */
 class Newest {
   #highest: Met | undefined;
   #lastPlaced: Met | undefined;
@@ -58,14 +65,14 @@ class Newest {
     if (position >= (this.#highest?.version.position ?? position)) this.#highest = met;
   }
 
-  /** An operation that met a version newer than all of those. */
+  /** Returns an operation whose version is newer than all the writes that `reach` summarizes. */
   beyond(reach: Reach): Operation | undefined {
     const all = [this.#highest, this.#lastPlaced, this.#lastUnplaced];
     return all.find((met) => met !== undefined && isBefore(reach, met.version))?.by;
   }
 }
 
-/** In the order of the later operations' calls. */
+/** Returns the violating pairs, sorted by the call time of the later operation. */
 export function brokenPairs(versions: Versions): BrokenPair[] {
   const { operations, keys, writes, source, makers, sessions } = versions;
   const reachOf = overMakers(operations, initial, widened);

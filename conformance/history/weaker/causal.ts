@@ -1,17 +1,18 @@
 /**
- * Causal consistency of registers whose values are written once to a key, by bad patterns: after
- * Bouajjani, Enea, Guerraoui and Hamza, "On verifying causal consistency" (2017). A history obeys
- * a level iff none of the level's patterns is in it; each is found in polynomial time. The causal
- * order is session order with reads-from.
+ * Checks causal consistency of registers whose values are unique per key, using the bad patterns of
+ * Bouajjani, Enea, Guerraoui and Hamza, "On verifying causal consistency" (2017). A history
+ * satisfies a level iff it contains none of that level's patterns, and each pattern can be found in
+ * polynomial time. The causal order is the transitive closure of session order and reads-from.
  *
- * - causal: what caused an operation is seen before it. Forbidden: CyclicCO (something causes
- *   itself), ThinAirRead (nobody wrote it), WriteCOInitRead (the initial value, though a write of
- *   the key came causally before), WriteCORead (a value that was causally written over).
- * - causal-convergence: besides, all agree on one order of conflicting writes. Forbidden:
- *   CyclicCF. A read of v by an operation that knows another write of the key puts that write
- *   before the write of v; these conflicts and the causal order must have no cycle.
- * - causal-memory: besides, each session can explain all its reads in one order. Forbidden:
- *   WriteHBInitRead and CyclicHB, in the order that the reads of one session force (sessionView).
+ * - causal: an operation observes its causal past. This forbids CyclicCO (the causal order has a
+ *   cycle), ThinAirRead (the value was never written), WriteCOInitRead (a read returns the initial
+ *   value although a write of its key causally precedes it) and WriteCORead (a read returns a value
+ *   that was overwritten in its causal past).
+ * - causal-convergence: in addition, all sessions agree on one order of conflicting writes. This
+ *   forbids CyclicCF. If a read of v has another write of the key in its causal past, that write is
+ *   ordered before the write of v. These conflict edges and the causal order must be acyclic.
+ * - causal-memory: in addition, one order explains all the reads of each session. This forbids
+ *   WriteHBInitRead and CyclicHB in the order that the session's reads force (`sessionView`).
  */
 import { partitionPoint } from '../../value/partitionPoint.ts';
 import type { CausalLevel } from '../consistency.ts';
@@ -22,12 +23,12 @@ import { inOneGo, type Turns } from '../turns.ts';
 import { operationText } from '../why/operationText.ts';
 import { versionsOf, type Versions } from './versions.ts';
 
-/** Beyond this many numbers the causal order does not fit: operations times sessions. */
+/** The memory limit for the vector clocks, in entries: operations times sessions. */
 export const causalCellsMax = 400_000_000;
 
 export interface CausalOptions {
   readonly limitMs?: number;
-  /** What every key begins with; null if it is left out. */
+  /** The initial value of every key. Default: null. */
   readonly init?: unknown;
 }
 
@@ -102,7 +103,7 @@ const words = {
 
 function told({ name, edges, operations = [] }: BadPattern, all: readonly Operation[]) {
   const text = (at: number): string => operationText(all[at] as Operation);
-  const steps = edges.map(({ from, to, because }) => `${text(from)} ${words[because]} ${text(to)}`);
+  const steps = edges.map(({ from, to, cause }) => `${text(from)} ${words[cause]} ${text(to)}`);
   const involved = new Set([...operations, ...edges.flatMap(({ from, to }) => [from, to])]);
   const operationsInvolved = [...involved].sort((a, b) => a - b).map((at) => all[at] as Operation);
   const why = [...operations.slice(0, 1).map((at) => `${text(at)} ${meaning[name]}`), ...steps];
@@ -121,12 +122,13 @@ const meaning: Record<BadPattern['name'], string> = {
 };
 
 /**
- * Checks that one order of the writes that a session knows explains all its reads. Returns a
- * pattern, the edges of a cycle, `late` on timeout, or undefined.
+ * Checks that one order of the writes in a session's causal past explains all its reads. Returns a
+ * bad pattern, the edges of a cyclic order, `late` on timeout, or undefined on success.
  *
  * The forced order is the least fixed point that contains the causal order before the session's
  * last operation, and puts a write before another write of its key whenever it precedes a read of
- * that write. The last operation forces all that earlier ones do, so only it is examined.
+ * that write. The last operation forces every edge that the earlier ones do, so only it is
+ * examined.
  */
 function* sessionView(
   patterns: CausalPatterns,
@@ -151,7 +153,7 @@ function* sessionView(
           return { name: 'WriteHBInitRead', edges: [], operations: [read, write] };
         }
         if (write === source || order.before(write, source)) continue;
-        edges.push({ from: write, to: source, because: 'conflict' });
+        edges.push({ from: write, to: source, cause: 'conflict' });
         grown = true;
       }
     }
@@ -164,7 +166,7 @@ function* sessionView(
 export interface CausalEdge {
   readonly from: number;
   readonly to: number;
-  readonly because: 'session' | 'reads from' | 'conflict';
+  readonly cause: 'session' | 'reads from' | 'conflict';
 }
 
 /**
@@ -192,13 +194,13 @@ function causalEdges({ operations, sessions: all, source }: Versions): CausalEdg
       const known = operations[at]?.status === 'ok';
       if (!known && !read.has(at)) continue;
       const from = own.at(-1);
-      if (from !== undefined) edges.push({ from, to: at, because: 'session' });
+      if (from !== undefined) edges.push({ from, to: at, cause: 'session' });
       if (known) own.push(at);
       else sessions.push([at]);
     }
   }
   source.forEach((from, to) => {
-    if (from !== undefined && from >= 0) edges.push({ from, to, because: 'reads from' });
+    if (from !== undefined && from >= 0) edges.push({ from, to, cause: 'reads from' });
   });
   const session = new Int32Array(operations.length).fill(-1);
   const place = new Int32Array(operations.length);
@@ -218,7 +220,7 @@ function causalEdges({ operations, sessions: all, source }: Versions): CausalEdg
 export class CausalOrder {
   readonly #graph: CausalEdges;
   readonly #width: number;
-  /** Row `at`: how many operations of each session are before it. */
+  /** One row per operation: the number of operations of each session that precede it. */
   readonly #past: Int32Array;
 
   private constructor(graph: CausalEdges) {
@@ -227,7 +229,7 @@ export class CausalOrder {
     this.#past = new Int32Array(graph.size * this.#width);
   }
 
-  /** The closure of the edges; undefined where they are cyclic. */
+  /** Returns the transitive closure of the edges, or undefined if they are cyclic. */
   static *of(graph: CausalEdges, edges: readonly CausalEdge[]): Turns<CausalOrder | undefined> {
     const order = new CausalOrder(graph);
     const { size } = graph;
@@ -255,13 +257,13 @@ export class CausalOrder {
     return sorted.length < size ? undefined : order;
   }
 
-  /** Is `one` certainly before `other`? */
+  /** Whether `one` precedes `other` in this order. */
   before(one: number, other: number): boolean {
     const { session, place } = this.#graph;
     return this.count(other, session[one] as number) > (place[one] as number);
   }
 
-  /** How many operations of a session come before `at`. */
+  /** The number of operations of `session` that precede the operation `at`. */
   count(at: number, session: number): number {
     return this.#past[at * this.#width + session] as number;
   }
@@ -325,7 +327,7 @@ class CausalPatterns {
     });
   }
 
-  /** ThinAirRead, WriteCOInitRead and WriteCORead. */
+  /** Finds the first ThinAirRead, WriteCOInitRead or WriteCORead. */
   *reads(order: CausalOrder): Turns<BadPattern | undefined> {
     const { source } = this.versions;
     for (let read = 0; read < source.length; read += 1) {
@@ -344,7 +346,10 @@ class CausalPatterns {
     return undefined;
   }
 
-  /** A read that knows another write of its key puts it before the write it read from. */
+  /**
+   * Returns the conflict edges: any other write of the key in a read's causal past must precede the
+   * write that the read returned.
+   */
   *conflicts(order: CausalOrder): Turns<CausalEdge[]> {
     const { source } = this.versions;
     const edges: CausalEdge[] = [];
@@ -353,7 +358,7 @@ class CausalPatterns {
       const to = source[read];
       if (to === undefined || to < 0) continue;
       for (const from of this.known(order, read)) {
-        if (from !== to && !order.before(from, to)) edges.push({ from, to, because: 'conflict' });
+        if (from !== to && !order.before(from, to)) edges.push({ from, to, cause: 'conflict' });
       }
     }
     return edges;
@@ -365,8 +370,8 @@ class CausalPatterns {
     const key = this.versions.keys[read] as number;
     for (const { session, writes } of this.#byKey.get(key) ?? []) {
       const count = order.count(read, session);
-      const known = partitionPoint(writes, (write) => place[write]! < count);
-      if (known > 0) yield writes[known - 1]!;
+      const visibleCount = partitionPoint(writes, (write) => place[write]! < count);
+      if (visibleCount > 0) yield writes[visibleCount - 1]!;
     }
   }
 }

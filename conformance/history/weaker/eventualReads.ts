@@ -1,6 +1,7 @@
 /**
- * Eventually consistent reads are no part of the linearizability check, but they too may only
- * return what was written: null, the first value of every key, or a value some write that had begun could have left.
+ * Validates eventually consistent reads. They are excluded from the linearizability check, but must
+ * still return a plausible value: null, the initial value, or the result of a write that had begun
+ * by the time the read ended.
  */
 import { FAIL, OK, operationAt } from '../columns.ts';
 import type { Columns } from '../columns.ts';
@@ -15,13 +16,15 @@ interface StrangeRead {
   readonly operationsInvolved: readonly Operation[];
 }
 
-/** What was written to one key: value -> when first; and the rows that append. */
+/** The writes to one key: the earliest call time for each value, and the rows of the appends. */
 interface Written {
   readonly first: Map<number, number>;
   readonly appends: number[];
 }
 
-/** The first eventual read of a value no write can have left by then, if there is one. */
+/**
+ * Returns a violation for the first eventual read of a value that no write could have produced yet.
+ */
 export function eventualReads(
   columns: Columns,
   init: unknown = null,
@@ -87,7 +90,7 @@ function canHaveBeenWritten(
   );
 }
 
-/** Could appending `piece` to something have given `whole`? */
+/** Whether appending `piece` to some value could have produced `whole`. */
 function endsWith(columns: Columns, whole: number, piece: number): boolean {
   const seen = columns.table.value(whole);
   const more = columns.table.value(piece);

@@ -1,9 +1,9 @@
 /**
- * Sequential consistency (Lamport, 1979): some order of all operations is legal and preserves each
- * process's order, regardless of real time. Linearizability implies it and is fast, so it is
- * checked first. A key that has no order on its own is a violation of the whole history. Only then
- * are all keys searched together (sequentialSearch.ts). A violation is confirmed under a second
- * hash seed, and then minimized.
+ * Checks sequential consistency (Lamport, 1979): some order of all operations is legal and
+ * preserves each process's order, regardless of real time. Linearizability implies it and is fast
+ * to check, so it is tried first. Next, each key is searched alone, because a key without a valid
+ * order refutes the whole history. Only then are all keys searched together (sequentialSearch.ts).
+ * A violation is confirmed with a second hash seed, and then minimized.
  */
 import { columnTurns, FAIL, INFO, OK, operationAt, type Columns } from '../columns.ts';
 import { showValue } from '../interner.ts';
@@ -120,9 +120,9 @@ const attemptSteps = 20_000;
 const seed = 7;
 
 /**
- * Minimizes and describes a violation, as contradiction.ts does: a read is dropped, and a write may
- * take effect at any later time or never. The remaining operations also violate on their own,
- * because they allow only fewer orders.
+ * Minimizes and describes a violation by relaxing operations, as `CoreFinder` does: a read is
+ * dropped, and a write may take effect at any later time or never. The remaining operations are
+ * also a violation on their own, because removing the relaxed writes only excludes more orders.
  */
 function* whySequential(
   columns: Columns,
@@ -156,7 +156,7 @@ function* whySequential(
     }
     if (!complete || (chunk === 1 && rows().length === kept.length)) break;
   }
-  // Writes that need not have happened are shown only where they still matter.
+  // Drop the relaxed writes from the report, since the violation does not depend on them.
   for (const row of status.keys())
     if (status[row] === INFO && columns.status[row] === OK) status[row] = FAIL;
   const core = yield* inputOf(relaxed, model);
@@ -179,7 +179,10 @@ function stuckAt({ placed, refused }: LongestPrefix): string {
   return `: at best ${placed} can be placed, and then ${operationText(first.operation)} is ${first.why}`;
 }
 
-/** `input` must be the search's own: a machine numbers states as it reaches them. */
+/**
+ * Describes the longest prefix that `search` found. `input` must be the one that the search ran on,
+ * because a machine numbers states in the order in which it reaches them.
+ */
 function prefixOf(
   columns: Columns,
   input: SequentialInput,
@@ -241,7 +244,7 @@ function inSessions(
   return { machines, operations, sessions, unknown };
 }
 
-/** The input of each partition by itself, where there are several. */
+/** Yields a separate input for each partition, if there are several. */
 function* alone(whole: SequentialInput): Iterable<SequentialInput> {
   if (whole.machines.length < 2) return;
   const parts = new Map<number, { sessions: number[][]; unknown: number[] }>();
@@ -263,18 +266,21 @@ function* alone(whole: SequentialInput): Iterable<SequentialInput> {
   });
   for (const { op } of whole.unknown) at(partOf(op)).unknown.push(op);
   for (const { sessions, unknown } of parts.values()) {
-    // An unknown operation without a predecessor may occur at any time, which only allows more.
+    // Let operations of unknown outcome occur at any time. This is sound, as it only allows more
+    // orders.
     const free = unknown.map((op) => ({ op, session: 0, after: 0 }));
     yield { ...whole, sessions, unknown: free };
   }
 }
 
-/** Rows of one process, of which the later was called at the instant the earlier returned. */
+/**
+ * Two rows of one process, where the later was called at the instant at which the earlier returned.
+ */
 type Tie = readonly [earlier: number, later: number];
 
 /**
- * Returns versions of the history on a finer clock, or none if it has no ties. Linearizability
- * treats operations whose timestamps touch as concurrent, even within one process, so it implies
+ * Returns copies of the history on a finer clock, or none if it has no ties. Linearizability treats
+ * operations whose timestamps touch as concurrent, even within one process, so it implies
  * sequential consistency only once such ties are broken in program order. Recorders list operations
  * in the order of either their calls or their returns, so one of the two usually restores the true
  * order.
@@ -317,8 +323,8 @@ function retimed(columns: Columns, ties: readonly Tie[], rankOf: (tie: Tie) => n
 }
 
 /**
- * Steers the search of a linearizable history along a linearization, and keeps it within real time
- * so that a wrong turn fails early.
+ * Returns a guide that steers the search of a linearizable history along a linearization, and keeps
+ * it within real time so that a wrong choice fails early.
  */
 function* linearizationGuide(
   columns: Columns,

@@ -1,18 +1,22 @@
 /**
- * Is there one order of all operations that keeps the order of each process and is legal? Depth
- * first, each step takes the next operation of some process; configurations are remembered by a
- * 64-bit hash of what is taken and of the state of every partition. Keys cannot be checked apart:
- * sequential consistency of each key does not give it for the whole.
+ * A depth-first search for a legal order of all operations that preserves each process's order.
+ * Each step takes the next operation of some process. Visited configurations are cached by a 64-bit
+ * hash of the operations taken and the state of every partition. Keys cannot be checked separately,
+ * because sequential consistency of each key does not imply it for the whole history.
  *
- * What is legal and changes nothing is taken at once, as in the linearizability search: moved to
- * the front it keeps its process's order, as it is the next of its process. An operation of
- * unknown outcome comes after what its process did before, at any time, or never.
+ * As in the linearizability search, a legal read-only operation is taken without branching. It is
+ * the next operation of its process, so moving it to the front preserves program order. An
+ * operation of unknown outcome may take effect at any time after the earlier operations of its
+ * process, or never.
  */
 import type { Machine, Partition } from '../model.ts';
 import type { Turns } from '../turns.ts';
 import { Visited } from '../search/visited.ts';
 
-/** An operation as the search sees it. */
+/**
+ * An operation in the search: its row, its partition, its effect in that partition's machine, and
+ * whether it is read-only.
+ */
 export interface Placed {
   readonly row: number;
   readonly part: number;
@@ -23,9 +27,12 @@ export interface Placed {
 export interface SequentialInput {
   readonly machines: readonly Machine[];
   readonly operations: readonly Placed[];
-  /** The definite operations of each process, in order, as indexes into `operations`. */
+  /** The successful operations of each process, in order, as indexes into `operations`. */
   readonly sessions: readonly (readonly number[])[];
-  /** Those of unknown outcome: which session's how many first operations come before each. */
+  /**
+   * The operations of unknown outcome. Each must follow the first `after` operations of its
+   * session.
+   */
   readonly unknown: readonly {
     readonly op: number;
     readonly session: number;
@@ -45,7 +52,7 @@ export type Guide = (candidates: number[], heads: Int32Array, isTaken: Uint8Arra
 interface Frame {
   readonly candidates: readonly number[];
   next: number;
-  /** How much was taken before the step that led here. */
+  /** The number of operations taken before the step that led to this frame. */
   readonly mark: number;
 }
 
@@ -57,7 +64,7 @@ export class SequentialSearch {
   readonly #heads: Int32Array;
   readonly #states: Int32Array;
   readonly #used: Uint8Array;
-  readonly #taken: { op: number; before: number; at: number }[] = [];
+  readonly #taken: { op: number; previousState: number; unknownIndex: number }[] = [];
   readonly #visited = new Visited(1024);
   readonly #sessionOf: Int32Array;
   readonly #guide: Guide | undefined;
@@ -118,7 +125,10 @@ export class SequentialSearch {
     return 'violation';
   }
 
-  /** Takes what is free; undefined where this was met before. */
+  /**
+   * Takes all legal read-only operations, and returns a frame for the resulting configuration.
+   * Returns undefined if it was already visited.
+   */
   #arrive(mark: number): Frame | 'done' | undefined {
     this.steps += 1;
     for (let again = true; again;) {
@@ -145,7 +155,10 @@ export class SequentialSearch {
     return { candidates, next: 0, mark };
   }
 
-  /** By their calls, as most histories are nearly linearizable; of unknown outcome last. */
+  /**
+   * Lists the possible next operations in call order, because most histories are nearly
+   * linearizable. Operations of unknown outcome come last.
+   */
   #candidates(): number[] {
     const found: number[] = [];
     for (let session = 0; session < this.#heads.length; session += 1) {
@@ -154,8 +167,8 @@ export class SequentialSearch {
     }
     const effects = new Set<string>();
     found.sort((a, b) => a - b);
-    this.#input.unknown.forEach(({ op, session, after }, at) => {
-      if (this.#used[at] === 1 || (this.#heads[session] as number) < after) return;
+    this.#input.unknown.forEach(({ op, session, after }, unknownIndex) => {
+      if (this.#used[unknownIndex] === 1 || (this.#heads[session] as number) < after) return;
       const { part, effect } = this.#operation(op);
       const state = this.#after(op);
       if (state === -1 || state === this.#states[part]) return;
@@ -182,33 +195,33 @@ export class SequentialSearch {
 
   #take(op: number): void {
     const { part } = this.#operation(op);
-    const before = this.#states[part] as number;
+    const previousState = this.#states[part] as number;
     const session = this.#sessionOf[op] as number;
-    let at = -1;
+    let unknownIndex = -1;
     if (session >= 0) {
       this.#heads[session] = (this.#heads[session] as number) + 1;
       this.#left -= 1;
     } else {
-      at = this.#input.unknown.findIndex((each) => each.op === op);
-      this.#used[at] = 1;
+      unknownIndex = this.#input.unknown.findIndex((each) => each.op === op);
+      this.#used[unknownIndex] = 1;
     }
     this.#move(part, this.#after(op));
     this.#hash(op, -1);
     this.#isTaken[op] = 1;
-    this.#taken.push({ op, before, at });
+    this.#taken.push({ op, previousState, unknownIndex });
   }
 
   #undo(mark: number): void {
     this.#shared = Math.min(this.#shared, mark);
     while (this.#taken.length > mark) {
-      const { op, before, at } = this.#taken.pop() as { op: number; before: number; at: number };
+      const { op, previousState, unknownIndex } = this.#taken.pop() as { op: number; previousState: number; unknownIndex: number };
       const session = this.#sessionOf[op] as number;
       if (session >= 0) {
         this.#heads[session] = (this.#heads[session] as number) - 1;
         this.#left += 1;
-      } else this.#used[at] = 0;
+      } else this.#used[unknownIndex] = 0;
       this.#isTaken[op] = 0;
-      this.#move(this.#operation(op).part, before);
+      this.#move(this.#operation(op).part, previousState);
       this.#hash(op, -1);
     }
   }
@@ -219,7 +232,10 @@ export class SequentialSearch {
     this.#hash(part, state);
   }
 
-  /** Toggles one fact: an operation is taken (`b` is -1), or a partition is in a state. */
+  /**
+   * Toggles one element of the hash: operation `a` is taken (`b` is -1), or partition `a` is in
+   * state `b`.
+   */
   #hash(a: number, b: number): void {
     this.#low ^= mixed(a, b, this.#seed);
     this.#high ^= mixed(b, a, this.#seed ^ 0x3c6ef372);
@@ -233,7 +249,7 @@ function mixed(a: number, b: number, seed: number): number {
   return h ^ (h >>> 16);
 }
 
-/** What the search needs of a partition. */
+/** Converts the operations of a partition for the search. */
 export function placedOf(partition: Partition, machine: Machine, part: number): Placed[] {
   return Array.from(partition.rows, (row, op) => {
     const effect = machine.effect[op] as number;

@@ -1,13 +1,13 @@
 /**
  * Decides session guarantees on a key where several writes could have served a read, by a
- * depth-first search for an order of the writes. Reads need no branching: a read only ever holds
- * back later operations, so the earliest version that can serve it is always the best choice.
+ * depth-first search for an order of the writes. Reads need no branching: a pending read can only
+ * block later operations, so the earliest version that can serve it is always the best choice.
  */
 import type { Arc } from '../../value/components.ts';
 import { canServe, endOf } from './versions.ts';
 import type { Makers, Versions } from './versions.ts';
 
-/** A read, a write, or a link that only passes an ordering constraint on. */
+/** A read, a write, or a link node that only propagates an ordering constraint. */
 interface Node {
   readonly id: number;
   readonly successors: Node[];
@@ -22,7 +22,7 @@ interface Access {
   /** Index into `Versions.operations`. */
   readonly at: number;
   readonly end: number;
-  /** Undefined for a write. */
+  /** The writes that may have served this read. Undefined for a write. */
   readonly makers: Makers | undefined;
   /** Undefined for a write of a value that is never read. */
   readonly value: Value | undefined;
@@ -33,7 +33,7 @@ interface Value {
   readonly writes: Access[];
   readonly reads: Access[];
   readonly readyReads: Set<Access>;
-  /** Everything before these indexes is done. */
+  /** All writes and reads before these indexes are done. */
   nextWrite: number;
   nextRead: number;
 }
@@ -55,10 +55,12 @@ export class SessionSearch {
   readonly #readyWrites = new Set<Access>();
   /** The nodes that are done, in order. */
   readonly #trail: Node[] = [];
-  /** States without a solution, by the length of their trail. */
+  /** States known to have no solution, grouped by the length of their trail. */
   readonly #deadEnds = new Map<number, Set<string>>();
   #cachedCharacters = 0;
-  /** The latest read that some attempted order left without a version, for the report. */
+  /**
+   * The latest read that no write could serve in some attempted order. It is used in the report.
+   */
   blockedRead = -1;
 
   constructor(versions: Versions, { members, size, arcs }: KeyConstraints) {
@@ -125,7 +127,10 @@ export class SessionSearch {
     return 'ok';
   }
 
-  /** The writes worth trying next. Most histories are nearly linearizable, so the most urgent come first. */
+  /**
+   * Returns the writes to try next. Most histories are nearly linearizable, so the write with the
+   * earliest deadline comes first.
+   */
   #choices(): Access[] {
     const ready = [...this.#readyWrites];
     // A write that no remaining read needs can only unblock others.
@@ -151,7 +156,10 @@ export class SessionSearch {
     );
   }
 
-  /** Makes `write` the next version and serves every read it can. Returns the inverse. */
+  /**
+   * Makes `write` the next version and serves every read that it can. Returns a function that
+   * undoes this.
+   */
   #place(write: Access): () => void {
     const { value } = write;
     const mark = this.#trail.length;
@@ -195,7 +203,10 @@ export class SessionSearch {
     return access.makers === undefined ? this.#readyWrites : access.value?.readyReads;
   }
 
-  /** Updates the cursors of `value`; true if an unserved read has no write left that began in time. */
+  /**
+   * Advances the cursors of `value`, and returns whether a pending read has no remaining write that
+   * began early enough to serve it.
+   */
   #strandsRead(value: Value | undefined): boolean {
     if (value === undefined) return false;
     while (value.writes[value.nextWrite]?.node.done === true) value.nextWrite += 1;
@@ -206,7 +217,10 @@ export class SessionSearch {
     return true;
   }
 
-  /** The ready nodes determine which nodes are done. */
+  /**
+   * A cache key for the current state. The ready nodes suffice, as they determine which nodes are
+   * done.
+   */
   #state(): string {
     const reads = [...this.#values.values()].flatMap(({ readyReads }) => [...readyReads]);
     return Int32Array.from([...this.#readyWrites, ...reads], ({ node }) => node.id)

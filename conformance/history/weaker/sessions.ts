@@ -1,17 +1,17 @@
 /**
- * Session guarantees (Terry and others, "Session guarantees for weakly consistent replicated
- * data", 1994), for each key apart. Each guarantee says that some versions of a key come before
- * others, whatever order the store chose:
+ * Checks session guarantees on each key separately (Terry et al., "Session guarantees for weakly
+ * consistent replicated data", 1994). Each guarantee constrains the order of a key's versions:
  *
- * - read-your-writes: what a session wrote comes before what it reads later;
- * - monotonic reads: what it read comes before what it reads later;
- * - monotonic writes: what it wrote comes before what it writes later;
- * - writes follow reads: what it read comes before what it writes later.
+ * - read-your-writes: a session's writes come no later than the versions that it reads afterwards;
+ * - monotonic reads: the versions that it read come no later than those that it reads afterwards;
+ * - monotonic writes: its writes come before its later writes;
+ * - writes follow reads: the versions that it read come before its later writes.
  *
- * With the order that is certain (log positions, else a write that ended before another began)
- * they hold iff the whole is free of cycles: then any order that extends it is one the store may
- * have chosen. What holds across keys is causal consistency (causal.ts). A read that several writes
- * may have served is left out of that graph, and its key is decided by search (sessionSearch.ts).
+ * These constraints are added to the known order of writes, which follows log positions if both
+ * writes have one, and real time otherwise. The guarantees hold iff the resulting graph is acyclic,
+ * because the store may have chosen any order that extends it. A read that several writes may have
+ * served is left out of the graph, and its key is decided by search (sessionSearch.ts). For
+ * guarantees across keys, see causal.ts.
  */
 import { adjacency, components, type Arc } from '../../value/components.ts';
 import type { SessionGuarantee } from '../consistency.ts';
@@ -83,7 +83,10 @@ export function searchAmbiguousKeys(
   return { verdict: 'ok' };
 }
 
-/** Like the graph of `brokenOrder`, but each read has its own node instead of its source's. */
+/**
+ * Builds a graph like that of `brokenOrder`, except that each read has its own node instead of
+ * using its source's.
+ */
 function constraintsOf(
   versions: Versions,
   members: readonly number[],
@@ -107,7 +110,7 @@ function constraintsOf(
   return { members, size: graph.size, arcs: graph.arcs([...certain, ...guarantees]) };
 }
 
-/** A read of what nobody wrote, or of what was written only after it ended. */
+/** Finds a read of a value that was never written, or was written only after the read ended. */
 function strangeRead({ operations, makers, source }: Versions): Breach | undefined {
   const at = source.indexOf(-2);
   const read = operations[at];
@@ -125,7 +128,7 @@ function strangeRead({ operations, makers, source }: Versions): Breach | undefin
   };
 }
 
-/** Of the reads that are no part of the graph. */
+/** Finds a violation by an ambiguous read, which the version graph leaves out. */
 function brokenPair(
   versions: Versions,
   guarantees: readonly SessionGuarantee[],
@@ -149,12 +152,15 @@ function brokenPair(
 
 const certain: readonly Because[] = ['initial', 'position', 'real time'];
 
-/** Why no order of the versions keeps the guarantees; it names one alone where one is enough. */
+/**
+ * Finds a cycle which shows that no version order satisfies the guarantees. If a single guarantee
+ * suffices for a cycle, only that one is named.
+ */
 export function brokenOrder(
   versions: Versions,
   guarantees: readonly SessionGuarantee[],
 ): Breach | undefined {
-  // One node beyond the operations for the initial version of each key.
+  // The graph has a node for each operation, followed by one for the initial version of each key.
   const lastKey = versions.keys.reduce((most, key) => Math.max(most, key), 0);
   const graph = new VersionGraph(versions.operations.length + lastKey + 1);
   addCertain(graph, versions);
@@ -169,10 +175,10 @@ export function brokenOrder(
 }
 
 function broken(guarantees: readonly SessionGuarantee[], cycle: readonly VersionArc[]): Breach {
-  const operationsInvolved = [...new Set(cycle.flatMap(({ told }) => [...told]))];
-  const steps = cycle.map(({ because, told: [one, other] }) => {
+  const operationsInvolved = [...new Set(cycle.flatMap(({ evidence }) => [...evidence]))];
+  const steps = cycle.map(({ cause, evidence: [one, other] }) => {
     if (other === undefined) return `${operationText(one)} overwrites the initial value`;
-    return `${operationText(one)} ${verbs[because]} ${operationText(other)}`;
+    return `${operationText(one)} ${verbs[cause]} ${operationText(other)}`;
   });
   const names = guarantees.join(' and ');
   const what = names === '' ? 'positions and times contradict each other' : `${names} is broken`;
@@ -259,12 +265,15 @@ function addWriteOrder(graph: VersionGraph, all: readonly Write[]): void {
   const placed = all.filter(({ by }) => by.position !== undefined);
   const unplaced = all.filter(({ by }) => by.position === undefined);
   addOrder(graph.chain('position'), { earlier: placed, later: placed }, byPosition);
-  // Where both have a position, that decides.
+  // Real time orders two writes only if at least one of them has no log position.
   addOrder(graph.chain('real time'), { earlier: unplaced, later: all }, byTime);
   addOrder(graph.chain('real time'), { earlier: placed, later: unplaced }, byTime);
 }
 
-/** One write is before another where it ends before that begins. */
+/**
+ * A measure by which to order writes: one precedes another if its `end` is below the other's
+ * `begin`.
+ */
 interface Scale {
   readonly begin: (write: Operation) => number;
   readonly end: (write: Operation) => number;
@@ -297,35 +306,38 @@ type Because = SessionGuarantee | 'position' | 'real time' | 'initial';
 
 /** Version `from` precedes version `to`. */
 interface VersionArc extends Arc {
-  readonly because: Because;
-  /** The operations that imply it. */
-  readonly told: readonly [Operation, Operation] | readonly [Operation];
+  readonly cause: Because;
+  /** The operations that imply this arc. */
+  readonly evidence: readonly [Operation, Operation] | readonly [Operation];
 }
 
 interface ChainArc extends Arc {
-  readonly because: Because;
-  /** What wrote or read the version at one end; absent between links, and for the initial version. */
+  readonly cause: Because;
+  /**
+   * The operation that wrote or read the version at one end of the arc. Undefined between two
+   * links, and for the initial version.
+   */
   readonly by: Operation | undefined;
 }
 
 interface Chain {
-  /** The version comes no later than all that `follow` from now on. */
+  /** Orders the version no later than every version that is passed to `follow` from now on. */
   lead(version: number, by: Operation | undefined): void;
   follow(version: number, by: Operation): void;
 }
 
 /**
- * The known order of versions. Every fact says that all versions seen so far come no later than
- * this one. A chain of links expresses that in a linear rather than quadratic number of arcs. A
- * path from a version through links to itself means nothing: the facts are contradictory iff a
- * cycle contains two versions.
+ * The known order of versions. Each constraint says that all versions seen so far come no later
+ * than some version. A chain of link nodes expresses that in a linear rather than quadratic number
+ * of arcs. A path from a version through links back to itself is harmless: the constraints are
+ * contradictory iff a cycle contains two versions.
  */
 class VersionGraph {
   readonly #versions: number;
   readonly #arcs: ChainArc[] = [];
   #size: number;
 
-  /** Nodes below `versions` are versions, the others links. */
+  /** Nodes below `versions` are versions, and the rest are links. */
   constructor(versions: number) {
     this.#versions = versions;
     this.#size = versions;
@@ -336,26 +348,29 @@ class VersionGraph {
   }
 
   arcs(reasons: readonly Because[]): ChainArc[] {
-    return this.#arcs.filter(({ because }) => reasons.includes(because));
+    return this.#arcs.filter(({ cause }) => reasons.includes(cause));
   }
 
-  chain(because: Because): Chain {
+  chain(cause: Because): Chain {
     let link: number | undefined;
     return {
       lead: (version, by) => {
         const to = this.#size;
         this.#size += 1;
-        if (link !== undefined) this.#arcs.push({ from: link, to, because, by: undefined });
-        this.#arcs.push({ from: version, to, because, by });
+        if (link !== undefined) this.#arcs.push({ from: link, to, cause, by: undefined });
+        this.#arcs.push({ from: version, to, cause, by });
         link = to;
       },
       follow: (version, by) => {
-        if (link !== undefined) this.#arcs.push({ from: link, to: version, because, by });
+        if (link !== undefined) this.#arcs.push({ from: link, to: version, cause, by });
       },
     };
   }
 
-  /** Versions of which each must come before the next, and the last before the first. */
+  /**
+   * Finds a cycle of versions in which each must precede the next, using only arcs with these
+   * causes.
+   */
   cycle(reasons: readonly Because[]): VersionArc[] | undefined {
     const arcs = this.arcs(reasons);
     for (const members of components(this.#size, arcs)) {
@@ -374,10 +389,10 @@ class VersionGraph {
   #withoutLinks(path: readonly ChainArc[]): VersionArc[] {
     const leads = path.filter(({ from }) => from < this.#versions);
     const follows = path.filter(({ to }) => to < this.#versions);
-    return leads.map(({ from, because, by: earlier }, at) => {
+    return leads.map(({ from, cause, by: earlier }, at) => {
       const { to, by } = follows[at] as ChainArc;
       const later = by as Operation;
-      return { from, to, because, told: earlier === undefined ? [later] : [earlier, later] };
+      return { from, to, cause, evidence: earlier === undefined ? [later] : [earlier, later] };
     });
   }
 }

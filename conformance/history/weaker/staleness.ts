@@ -1,10 +1,12 @@
 /**
- * Eventually consistent reads: how stale they were, and which session guarantees they broke. Both
- * are facts to report; they fail only against a declared bound. Versions of a key are told apart
- * by their values, and ordered by what is certain: by the log positions the server returned where
- * both have one, else a write that ended before another began is the older. So what is called
- * stale here is stale in every order of the writes. A read that several writes may have served is
- * held to the freshest; one that none can have served is left out.
+ * Measures how stale eventually consistent reads were, and which session guarantees they violated.
+ * Both are only reported, unless the caller declares a bound.
+ *
+ * The versions of a key are identified by their values. Two writes are ordered by the log positions
+ * that the server returned if both have one, and otherwise only if one ended before the other
+ * began. A read that is reported as stale is therefore stale under every order of the writes. A
+ * read that several writes may have served is measured against the freshest of them, and a read
+ * that no write can have served is ignored.
  */
 import { partitionPoint } from '../../value/partitionPoint.ts';
 import type { SessionGuarantee } from '../consistency.ts';
@@ -79,7 +81,7 @@ function measured(versions: Versions): Pick<StalenessReport, 'reads' | 'staleRea
   const { operations, keys, makers } = versions;
   const next = nextWritesOf(versions);
   const keyOf = new Map(operations.map((operation, at) => [operation, keys[at] as number]));
-  // When a newer version had certainly been completed.
+  // The time by which a newer version had certainly been written.
   const overAt = (key: number | undefined, version?: Operation): number =>
     next.get(key as number)?.after(version) ?? Infinity;
   const lastOverAt = overMakers(operations, -Infinity, (last, write) =>
@@ -129,9 +131,9 @@ function tooStale(worst: StalenessReport['worst'], bound = Infinity): string | u
 }
 
 interface Column {
-  /** Ascending. */
+  /** The sort key of each write, a log position or a call time, in ascending order. */
   readonly at: Float64Array;
-  /** The earliest end from here to the last one. */
+  /** The earliest end time among the writes from this index onwards. */
   readonly end: Float64Array;
 }
 
@@ -141,7 +143,7 @@ interface Column {
  */
 class NextWrites {
   readonly #writes: Operation[] = [];
-  #columns: { placed: Column; called: Column; unplaced: Column } | undefined;
+  #columns: { withPosition: Column; byCallTime: Column; withoutPosition: Column } | undefined;
 
   /** The write must have completed. */
   add(write: Operation): void {
@@ -149,25 +151,26 @@ class NextWrites {
   }
 
   /**
-   * The end of the first write that is certainly newer. `undefined` stands for the initial value.
+   * Returns the earliest end of a write that is certainly newer than `version`. Pass `undefined`
+   * for the initial value.
    */
   after(version: Operation | undefined): number {
     this.#columns ??= this.#sorted();
-    const { placed, called, unplaced } = this.#columns;
-    if (version === undefined) return called.end[0] ?? Infinity;
+    const { withPosition, byCallTime, withoutPosition } = this.#columns;
+    if (version === undefined) return byCallTime.end[0] ?? Infinity;
     const ended = endOf(version);
-    if (version.position === undefined) return beyond(called, ended);
+    if (version.position === undefined) return beyond(byCallTime, ended);
     // Positions decide if both writes have one, and time otherwise.
-    return Math.min(beyond(placed, version.position), beyond(unplaced, ended));
+    return Math.min(beyond(withPosition, version.position), beyond(withoutPosition, ended));
   }
 
   #sorted() {
-    const placed = this.#writes.filter(({ position }) => position !== undefined);
-    const unplaced = this.#writes.filter(({ position }) => position === undefined);
+    const withPosition = this.#writes.filter(({ position }) => position !== undefined);
+    const withoutPosition = this.#writes.filter(({ position }) => position === undefined);
     return {
-      placed: column(placed, ({ position }) => position as number),
-      called: column(this.#writes, ({ invoke }) => invoke),
-      unplaced: column(unplaced, ({ invoke }) => invoke),
+      withPosition: column(withPosition, ({ position }) => position as number),
+      byCallTime: column(this.#writes, ({ invoke }) => invoke),
+      withoutPosition: column(withoutPosition, ({ invoke }) => invoke),
     };
   }
 }
@@ -181,7 +184,7 @@ function column(writes: readonly Operation[], by: (write: Operation) => number):
   return { at: Float64Array.from(sorted, by), end };
 }
 
-/** The earliest end among those past `bound`. */
+/** Returns the earliest end among the writes whose sort key exceeds `bound`. */
 function beyond({ at, end }: Column, bound: number): number {
   return end[partitionPoint(at, (each) => !(each > bound))] ?? Infinity;
 }

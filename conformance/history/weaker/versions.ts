@@ -1,8 +1,9 @@
 /**
- * Register-like operations as reads and writes of versions, for the models that ask who read from
- * whom: every write makes a version of its key, told apart by its value. What must hold: a
- * version is given to a read only where one write alone can have made it. Null and `init`, which every
- * key begins with, are one: a delete may leave either.
+ * Interprets register operations as reads and writes of versions, for the consistency models that
+ * need a reads-from relation. Every write creates a version of its key, identified by its value.
+ * Null and the initial value `init` count as the same value, because a delete may leave either.
+ *
+ * Invariant: a read is assigned a source only if exactly one write can have produced its value.
  */
 import { partitionPoint } from '../../value/partitionPoint.ts';
 import { operationsOf, toColumns } from '../columns.ts';
@@ -10,31 +11,34 @@ import { Interner, showValue } from '../interner.ts';
 import { HistoryError, OperationError } from '../operation.ts';
 import type { Operation } from '../operation.ts';
 
-/** What may have made the value that a read saw. */
+/** The writes that may have produced the value that a read returned. */
 export interface Makers {
   /** All writes of that value to that key, in the order of their calls. */
   readonly writers: readonly number[];
-  /** So many of them had begun when the read ended. */
+  /** How many of those writes had begun when the read ended. */
   readonly begun: number;
-  /** It is null, or what the key began with. */
+  /** Whether the value is null or the initial value. */
   readonly isInitial: boolean;
 }
 
 export interface Versions {
-  /** Those that took effect or may have, in the order of their calls. */
+  /** The operations that took effect or may have, in call order. */
   readonly operations: readonly Operation[];
-  /** Interned key of each operation. */
+  /** The interned key of each operation. */
   readonly keys: readonly number[];
-  /** By operation: does it write a version? */
+  /** Whether each operation writes a version. */
   readonly writes: readonly boolean[];
-  /** By operation; undefined where it reads nothing. */
+  /** The candidate writers of each operation's result. Undefined if the operation reads nothing. */
   readonly makers: readonly (Makers | undefined)[];
   /**
-   * By operation: what it read from; -1 is the initial version, -2 what nobody can have written.
-   * Undefined where it reads nothing or nobody can tell.
+   * The write that each operation read from: -1 for the initial version, and -2 if no write can
+   * have produced the value. Undefined if the operation reads nothing or its source is ambiguous.
    */
   readonly source: readonly (number | undefined)[];
-  /** By process its operations in order; those of unknown outcome are not waited for. */
+  /**
+   * The operations of each process, in order. One with an unknown outcome may take effect after its
+   * successors.
+   */
   readonly sessions: readonly (readonly number[])[];
 }
 
@@ -42,8 +46,9 @@ const reading = new Set(['get', 'read']);
 const writing = new Set(['put', 'write', 'delete']);
 
 /**
- * `unique`: a value written twice to one key is refused, and values alone tell who read from whom.
- * Otherwise a read is of a write that had begun by its end, and is left out where several had.
+ * Computes the reads-from relation. If `unique` is set, a value that is written twice to one key is
+ * an error, and values alone determine the source of a read. Otherwise the source must have begun
+ * by the end of the read, and it is ambiguous if several writes qualify.
  */
 export function versionsOf(
   history: readonly Operation[],
@@ -81,12 +86,18 @@ export function versionsOf(
   return { operations, keys, writes, makers, source, sessions: sessionsOf(operations) };
 }
 
-/** What has no known outcome may take effect at any later time. */
+/**
+ * An operation's return time. It is infinite if the outcome is unknown, because the operation may
+ * then take effect at any later time.
+ */
 export function endOf({ status, return: end }: Operation): number {
   return status === 'ok' ? (end ?? Infinity) : Infinity;
 }
 
-/** Sums up the writes that had begun by a read's end. Each write is added once, however often it is read. */
+/**
+ * Returns a function that folds `add` over the candidate writes that had begun by a read's end.
+ * Prefix results are cached, so each write is added once however often it is read.
+ */
 export function overMakers<T>(
   operations: readonly Operation[],
   none: T,
@@ -194,7 +205,9 @@ export function sessionsOf(operations: readonly Operation[]): number[][] {
   return [...sessions.values()];
 }
 
-/** The attempts under one token are one operation, as they are for the other checkers. */
+/**
+ * Merges the attempts that share an idempotency token into one operation, as the other checkers do.
+ */
 export function withoutRetries(history: readonly Operation[]): readonly Operation[] {
   const hasTokens = history.some(({ token }) => token !== undefined);
   return hasTokens ? operationsOf(toColumns(history)) : history;

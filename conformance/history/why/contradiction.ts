@@ -1,12 +1,12 @@
 /**
- * The few operations that contradict each other. The end of a legal order is looked at alone: the
- * state before it is taken as it is, so a violation among 100,000 operations costs no more than
- * one among a hundred.
+ * Minimizes a linearizability violation to a core of a few operations that contradict each other.
+ * Only the tail of the longest legal order is examined, starting from the state before that tail,
+ * so a violation among 100,000 operations costs no more than one among a hundred.
  *
- * An operation is taken out soundly: a read is dropped (a linearizable history stays so without
- * it), a write may from then on take effect at any time after its call, or never. What still
- * violates then did not need that operation's promise. Whatever was answered wrongly is among
- * what is left: without it the others are legal.
+ * Operations are relaxed in a way that preserves linearizability: a read is dropped, and a write
+ * may take effect at any time after its call, or never. If the history is still a violation, the
+ * operation was not needed. The operation with the wrong result always remains in the core, because
+ * the others are legal without it.
  */
 import { FAIL, INFO, OK } from '../columns.ts';
 import type { Columns } from '../columns.ts';
@@ -19,19 +19,23 @@ import { machineOf } from '../models/stepMachine.ts';
 import type { Turns } from '../turns.ts';
 import type { Frontier } from './frontier.ts';
 
-/** So many operations of the legal order are looked at again. */
+/** The number of operations at the end of the legal order that are re-examined. */
 export const tailMax = 100;
 
-/** Of the operations of unknown outcome the last ones count: each can double the work. */
+/**
+ * Only this many of the latest operations of unknown outcome are kept, as each can double the work.
+ */
 const unknownMax = 20;
 
-/** Steps one attempt may take; what it cannot decide counts as needed. */
+/**
+ * The step limit of one attempt. If an attempt is inconclusive, its operations stay in the core.
+ */
 const attemptSteps = 5000;
 
 export interface Core {
-  /** Rows, in call order. */
+  /** The rows of the core, in call order. */
   readonly rows: readonly number[];
-  /** Those that were answered: without any one of them the others are legal. */
+  /** The rows that may have a wrong result: relaxing any one of them makes the others legal. */
   readonly suspects: readonly number[];
 }
 
@@ -41,7 +45,7 @@ export class CoreFinder {
   readonly #model: Model;
   readonly #start: Start;
   readonly #status: Uint8Array;
-  /** The columns with the statuses as they are relaxed. */
+  /** A copy of the columns that uses the relaxed statuses. */
   readonly #relaxed: Columns;
   readonly #pure = new Set<number>();
   #rows: readonly number[] = [];
@@ -80,7 +84,7 @@ export class CoreFinder {
     return { rows, suspects };
   }
 
-  /** Is the tail legal where these failed operations may have taken effect after all? */
+  /** Whether the tail becomes legal if these failed operations may have taken effect. */
   *allows(failed: readonly number[]): Turns<boolean> {
     const rows = this.#rows;
     for (const row of failed) this.#status[row] = INFO;
@@ -92,7 +96,10 @@ export class CoreFinder {
     return verdict === 'ok';
   }
 
-  /** Are all the others legal, those after the violation too? */
+  /**
+   * Whether relaxing this row makes the whole key legal, including the operations after the
+   * violation.
+   */
   *isAloneWrong(row: number): Turns<boolean> {
     const { rows, key } = this.#frontier.partition;
     const status = this.#columns.status.slice();
@@ -103,7 +110,10 @@ export class CoreFinder {
     return (yield* verdictOn(columns, { key, rows: ordered }, this.#model)) === 'ok';
   }
 
-  /** Rows up to the return that no order reaches; gives those that had returned by then. */
+  /**
+   * Collects the rows up to the return of the blocked operation. Returns those that had completed
+   * by then.
+   */
   *#tail(): Turns<number[]> {
     const { partition, machine, order, blocked } = this.#frontier;
     const { rows, definite, callEntry, returnEntry, infoAt } = partition;
@@ -136,7 +146,10 @@ export class CoreFinder {
     return yield* verdictOn(this.#relaxed, { key, rows }, this.#model, this.#start);
   }
 
-  /** Takes out what the violation does not need, the earliest first: what is left is the latest. */
+  /**
+   * Relaxes the rows that the violation does not need. It starts with the earliest, so the latest
+   * remain.
+   */
   *#shrink(rows: readonly number[]): Turns<void> {
     if (rows.length === 0) return;
     for (const row of rows) this.#relax(row);
@@ -152,13 +165,15 @@ export class CoreFinder {
     this.#status[row] = this.#pure.has(row) ? FAIL : INFO;
   }
 
-  /** Did it tell its client something, which may be wrong? */
+  /** Whether the operation returned a result to its client, which could be wrong. */
   #isAnswered(row: number): boolean {
     return this.#pure.has(row) || this.#columns.result[row] !== 0;
   }
 }
 
-/** Of rows of one key in call order; `paused` where it takes too long. */
+/**
+ * Checks some rows of one key, given in call order. Returns `paused` if the step limit is reached.
+ */
 export function* verdictOn(
   columns: Columns,
   { key, rows }: Pick<Partition, 'key' | 'rows'>,
@@ -171,5 +186,5 @@ export function* verdictOn(
   return yield* decision.run(attemptSteps + 4 * rows.length);
 }
 
-/** So many operations are tried as the wrong one. */
+/** The most operations to test as suspects. */
 const suspectsMax = 20;

@@ -44,12 +44,12 @@ export interface Explanation {
   readonly operationsInvolved: readonly Operation[];
   /** The same operations, as formatted by the model's `describe`. */
   readonly told?: readonly string[];
-  /** False where time ran out before the operations were as few as can be. */
+  /** False if the set of operations could not be fully minimized. */
   readonly minimal: boolean;
   readonly longestPrefix: LongestPrefix;
 }
 
-/** A violation for which only the key is reported. */
+/** Reports a violation with only its key, for when no explanation is computed. */
 export function unexplained(
   columns: Columns,
   { partition }: Decision,
@@ -82,7 +82,7 @@ export function* explain(
   };
 }
 
-/** Operations in the words of the model, or in ours. */
+/** Returns a formatter that uses the model's `describe`, and falls back to the default format. */
 export function describing(model: Model): Describe {
   return (operation) => {
     try {
@@ -96,18 +96,20 @@ export function describing(model: Model): Describe {
 
 export interface Beginning {
   readonly prefix: LongestPrefix;
-  /** The state before its last `tailMax` operations. */
+  /** The state before the last `tailMax` operations of the prefix. */
   readonly earlier: unknown;
-  /** The row that produced its final state; absent if that is the initial state. */
+  /** The row that produced the final state. Absent if that is the initial state. */
   readonly last?: number;
 }
 
-/** Only this many operations of a long prefix are shown, the last ones. */
+/** Only the last operations of a long prefix are shown, up to this many. */
 const prefixShownMax = 100;
 
 const refusedMax = 5;
 
-/** The longest legal prefix in readable form, and the states that it passes through. */
+/**
+ * Replays the longest legal prefix to describe it and to find the states that it passes through.
+ */
 function* beginningOf(
   columns: Columns,
   frontier: Frontier,
@@ -159,9 +161,9 @@ function* operationsAt(columns: Columns, rows: ArrayLike<number>): Turns<Operati
 
 interface Wrong {
   readonly reason: string;
-  /** Rows that are on their own a violation, in call order. */
+  /** Rows that form a violation on their own, in call order. */
   readonly rows: readonly number[];
-  /** False where they are many, and only the last ones are here. */
+  /** False if the core is large and `rows` holds only its last operations. */
   readonly minimal: boolean;
 }
 
@@ -175,9 +177,9 @@ interface Violation {
 }
 
 /**
- * Names the wrong operation in one sentence, with the few operations that show it. The sentence
- * must be true of the whole history, not only of those operations: omitting a write makes a correct
- * read of it illegal.
+ * Names the wrong operation in one sentence, with the few operations that demonstrate it. The
+ * sentence must be true of the whole history, not only of those operations: omitting a write makes
+ * a correct read of it illegal.
  */
 function* whatIsWrong(violation: Violation): Turns<Wrong> {
   const { columns, model, frontier, beginning } = violation;
@@ -204,7 +206,7 @@ function* asRecorded(violation: Violation, finder: CoreFinder): Turns<Wrong> {
   if (told !== undefined) return { ...told, minimal: true };
   const core = yield* finder.find();
   const reason = yield* contradiction(violation, finder, core);
-  return { reason, ...(yield* shown(violation, core)) };
+  return { reason, ...(yield* selectReportedRows(violation, core)) };
 }
 
 function textOf({ columns, describe }: Violation, row: number): string {
@@ -219,7 +221,7 @@ function* contradiction(violation: Violation, finder: CoreFinder, core: Core): T
   const blocked = frontier.partition.rows[frontier.blocked] as number;
   const { state, placed } = beginning.prefix;
   const stuck = `${textOf(violation, blocked)} is impossible while the state is ${state}`;
-  const only = placed === 0 ? ', the initial state' : `, after ${earlier(beginning.prefix)}`;
+  const only = placed === 0 ? ', the initial state' : `, after ${summarizePrefix(beginning.prefix)}`;
   if (core.suspects.length < 2) return stuck + only;
   const alone: number[] = [];
   for (const row of core.suspects) if (yield* finder.isAloneWrong(row)) alone.push(row);
@@ -235,8 +237,8 @@ function* contradiction(violation: Violation, finder: CoreFinder, core: Core): T
   return `${all} cannot ${named.length === 2 ? 'both' : 'all'} be correct: without one of them the others are legal`;
 }
 
-/** A few by name. */
-function earlier({ placed, told, operations }: LongestPrefix): string {
+/** Describes the prefix: by its operations if it is short, and otherwise by its length. */
+function summarizePrefix({ placed, told, operations }: LongestPrefix): string {
   if (placed > 3) return `the ${placed} operations that can come before`;
   return (told ?? operations.map(operationText)).join(' and ');
 }
@@ -244,8 +246,11 @@ function earlier({ placed, told, operations }: LongestPrefix): string {
 /** Showing more operations would not help. */
 const shownMax = 12;
 
-/** The core with what it read from; of a large one the last operations that are a violation alone. */
-function* shown(
+/**
+ * Selects the rows to report: the core and the writes that it read from. For a large core, selects
+ * the last operations that form a violation on their own.
+ */
+function* selectReportedRows(
   { columns, model, frontier, beginning }: Violation,
   { rows, suspects }: Core,
 ): Turns<Pick<Wrong, 'rows' | 'minimal'>> {
@@ -255,8 +260,8 @@ function* shown(
   for (let size = shownMax; ; size *= 2) {
     const few = rows.filter((row, at) => at >= rows.length - size || suspects.includes(row));
     const { last } = beginning;
-    const told = last === undefined || few.includes(last) ? few : [...few, last];
-    const some = yield* withSources(columns, frontier, told, Math.max(shownMax, told.length) + 2);
+    const selected = last === undefined || few.includes(last) ? few : [...few, last];
+    const some = yield* withSources(columns, frontier, selected, Math.max(shownMax, selected.length) + 2);
     const verdict = yield* verdictOn(columns, { key, rows: Int32Array.from(some) }, model);
     const minimal = few.length === rows.length;
     if (verdict === 'violation') return { rows: some, minimal };
@@ -274,7 +279,10 @@ interface FailedAfterAll {
   readonly row: number;
 }
 
-/** Only the latest failed operations are tried, and the latest that wrote the observed value. */
+/**
+ * The number of latest failed operations to try, and also of the latest that wrote the observed
+ * value.
+ */
 const triedMax = 12;
 
 /**
@@ -317,10 +325,12 @@ interface LostAppend {
   readonly rows: readonly number[];
 }
 
-/** After this many comparisons of a read with an append, the search's explanation is used. */
+/**
+ * If more comparisons of a read with an append are needed, the general explanation is used instead.
+ */
 const comparisonsMax = 2_000_000;
 
-/** Only the last pieces that the read saw are shown. */
+/** The most appends to show of those that the read saw. The last ones are shown. */
 const piecesShownMax = 12;
 
 /**
@@ -372,10 +382,11 @@ interface Parts {
 }
 
 /**
- * Returns `kept` and the operations that they read from, up to a limit, in call order. The source
- * of an operation is the last one called before its return that could have produced its state, or
- * else the first that produced it too late. A model with only a step function reveals no sources,
- * so all earlier state changes are shown if they are few. Each row costs a scan of all operations.
+ * Returns `kept` and the operations that they read from, up to a limit, in call order. An
+ * operation's source is the last operation called before its return that could have produced the
+ * state that it saw, or else the first that produced that state too late. A model with only a step
+ * function reveals no sources, so all earlier state changes are shown if they are few. Each row
+ * costs a scan of all operations.
  */
 function* withSources(
   columns: Columns,
@@ -396,7 +407,7 @@ function* withSources(
   return [...(yield* sortTurns(Int32Array.from(shown).sort(), columns.invoke))];
 }
 
-/** All that may have changed the state by the time the last of `kept` returned. */
+/** Returns the rows that may have changed the state by the time the last of `kept` returned. */
 function changesBefore(
   columns: Columns,
   { partition, machine }: Parts,
@@ -436,7 +447,10 @@ function* sourceOf(columns: Columns, parts: Parts, row: number): Turns<number | 
   return best ?? late;
 }
 
-/** Whether this local operation could have produced what `row` observed. */
+/**
+ * Returns a predicate: whether an operation of the partition could have produced the state that
+ * `row` observed.
+ */
 function makes(columns: Columns, { partition, machine }: Parts, row: number) {
   const { known } = machine;
   if (known === undefined) {

@@ -1,6 +1,7 @@
 /**
- * How far in time a legal order gets: the operation that no order reaches the return of is the one
- * that shows the violation. What returned before it is legal together.
+ * Finds how far in time a legal order of a non-linearizable key can get. The first operation whose
+ * return no legal order reaches demonstrates the violation. The operations that returned before it
+ * are linearizable together.
  */
 import { FAIL, INFO } from '../columns.ts';
 import type { Columns } from '../columns.ts';
@@ -17,13 +18,15 @@ import type { Turns } from '../turns.ts';
 export interface Frontier {
   readonly partition: Partition;
   readonly machine: Machine;
-  /** Local operations in a legal order that gets as far as any that was found. */
+  /** The legal order that got furthest, as indexes into the partition's operations. */
   readonly order: Int32Array;
-  /** The local operation that has to come before any later call, and cannot. */
+  /** The operation that must be linearized before any later call, but cannot be. */
   readonly blocked: number;
 }
 
-/** Steps beside those that one order of all operations takes, and how many are taken in one go. */
+/**
+ * The step budget in addition to four steps per operation, and the number of steps between yields.
+ */
 const stepsMax = 20_000;
 const sliceSteps = 1000;
 
@@ -33,7 +36,7 @@ export function* frontierOf(columns: Columns, failed: Decision, model: Model): T
   const plain =
     registers && (yield* registerMachine(columns, partition, registers, { plain: true }));
   const machine = plain ?? failed.machine;
-  // An order that cannot be finished is not given up: it may get furthest.
+  // Do not prune orders that cannot be completed, because one of them may get furthest.
   const search = yield* Search.over(partition, machine, { ...allOn, lastMaker: false }, 11);
   const ended = (yield* ran(search, partition)) !== 'paused';
   const met = { partition, machine, order: search.best.slice() };
@@ -53,8 +56,9 @@ function* ran(search: Search, { rows }: Partition): Turns<SearchVerdict> {
 }
 
 /**
- * The same for a key that is too hard to look through: beginnings in time are decided, each with
- * all ideas of the engine, as they can be finished. `guess` is an operation that is surely wrong.
+ * Finds the frontier of a key that is too hard to search exhaustively, by bisection over time. Each
+ * prefix only needs a verdict, so all pruning rules apply. `guess` is an operation that is known to
+ * be wrong, and is probed first.
  */
 function* halved(
   columns: Columns,
@@ -67,7 +71,7 @@ function* halved(
   const byReturn = Int32Array.from({ length: definite }, (_, op) => op);
   byReturn.sort((a, b) => (returnEntry[a] as number) - (returnEntry[b] as number));
   let best = met;
-  // Up to `low` returns there is a legal order; up to `high` there is none.
+  // The first `low` returns have a legal order, and the first `high` have none.
   let [low, high] = [byReturn.indexOf(met.blocked), definite];
   let next = guess === undefined ? (low + high) >> 1 : byReturn.indexOf(guess);
   while (high - low > 1) {
@@ -83,7 +87,10 @@ function* halved(
   return best;
 }
 
-/** An order of what had returned, with what was called by then where it helps. */
+/**
+ * Finds a legal order of the `returned` operations, which may include operations that were still
+ * pending at the last of those returns.
+ */
 function* legalUpTo(
   columns: Columns,
   partition: Partition,
@@ -110,7 +117,10 @@ function* legalUpTo(
   return search.best.map((op) => local.get(part.rows[op] as number) as number);
 }
 
-/** What may come next by time; first the one that has to come before any later call. */
+/**
+ * Returns the operations that real time allows next, starting with the one that must precede any
+ * later call.
+ */
 export function candidates(partition: Partition, taken: Int32Array): number[] {
   const placed = new Uint8Array(partition.rows.length);
   for (const op of taken) placed[op] = 1;

@@ -1,4 +1,4 @@
-/** The report on one file, for people: the verdict, its reason, and the operations it is about. */
+/** The text report for one history file: the verdict, its reason and the operations involved. */
 import { headText } from '../linearizeFiles.ts';
 import type { FileResult } from '../linearizeFiles.ts';
 import { printable } from '../printable.ts';

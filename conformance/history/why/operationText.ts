@@ -1,11 +1,11 @@
-/** One operation in a few words, as all messages name it. */
+/** Formats operations for messages and reports. */
 import { showValue } from '../interner.ts';
 import type { Operation } from '../operation.ts';
 import { printable } from '../printable.ts';
 
-/** What they answer is not looked at, or is nothing. */
+/** Operations whose result is empty or ignored. */
 const answerless = new Set(['put', 'append', 'delete', 'write']);
-/** These may answer what they made of it. */
+/** Operations that may or may not return the new count. */
 const counting = new Set(['increment', 'decrement']);
 
 /** Formats an operation, for example `get "k" = "a" by 4 [13,16]`. */

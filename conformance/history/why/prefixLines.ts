@@ -1,14 +1,19 @@
-/** How far a legal order gets and why it ends there, as lines of text for people. */
+/** Formats the operations of a violation, and its longest legal prefix, as lines of text. */
 import { operationText } from './operationText.ts';
 import type { Explanation, LongestPrefix } from './explain.ts';
 
-/** Of a long beginning the last ones tell most. */
+/**
+ * The number of operations shown from the end of a long prefix, which is the most informative part.
+ */
 const orderShown = 8;
 
-/** So many operations fit on a screen beside the rest. */
+/** This many operations fit on one screen with the rest of the report. */
 const involvedShown = 16;
 
-/** The operations of a violation; of many the last ones, which mostly show it. */
+/**
+ * Formats the operations of a violation. If there are many, only the last are shown, since they
+ * usually demonstrate it.
+ */
 export function involvedLines({ operationsInvolved = [], told }: Partial<Explanation>): string[] {
   const texts = told ?? operationsInvolved.map(operationText);
   const more = texts.length - involvedShown;

@@ -1,7 +1,9 @@
 /**
- * The violation in one sentence, where a shortcut of the engine or a look at the few operations
- * that are left tells what is wrong. What must hold: every sentence is true of the history and
- * names operations that are shown beside it.
+ * Describes in one sentence a violation that one of the checker's shortcuts found: a stale, phantom
+ * or future read, or two unique values whose lifetimes overlap.
+ *
+ * Invariant: every sentence is true of the history, and names only operations that are reported
+ * with it.
  */
 import { operationAt } from '../columns.ts';
 import type { Columns } from '../columns.ts';
@@ -13,7 +15,10 @@ import type { ZoneClash } from '../search/zones.ts';
 
 export type Describe = (operation: Operation) => string;
 
-/** What a shortcut found, and its rows; undefined where nothing but the search can tell. */
+/**
+ * Returns the sentence and the rows that it refers to, or undefined if no shortcut explains the
+ * violation.
+ */
 export function sentence(
   columns: Columns,
   decision: Decision,
@@ -43,10 +48,12 @@ function staleText(
   const text = (op: number): string => {
     return describe(operationAt(columns, partition.rows[op] as number));
   };
-  // An append needs a state only because of who read later: the search says it better.
+  // An append requires a state only because of a later read, which the general explanation shows
+  // better.
   if (operationAt(columns, partition.rows[stale.read] as number).op === 'append') return undefined;
   const value = machine.show(stale.state);
-  // Appends may make a value that none of them wrote: what keeps them from it has to be shown.
+  // Appends can build a value that no single operation wrote, so "never written" would be
+  // misleading.
   if (stale.kind !== 'stale' && isMadeOf(columns, partition, value)) return undefined;
   const read = text(stale.read);
   if (stale.kind === 'phantom') return `${read} is impossible: nothing ever wrote ${value}`;
@@ -62,10 +69,15 @@ function staleText(
   return `${read} is stale: ${over} had completed, after ${text(stale.maker)} ended`;
 }
 
-/** So much is tried; beyond, the search is left to say what is wrong. */
+/**
+ * The work limit for reconstructing a value from appends. Beyond it, the general explanation is
+ * used.
+ */
 const triesMax = 100_000;
 
-/** May appends make this value, in another order or over another beginning? */
+/**
+ * Whether the appends could have built this value, in some order and on top of some written value.
+ */
 function isMadeOf(
   { names, op, table, value }: Columns,
   { rows }: Partition,
@@ -79,7 +91,8 @@ function isMadeOf(
     if (op[row] === append) parts.add(written);
     else for (const each of [written].flat()) if (isIn(shown, each)) made.add(each.length);
   }
-  // What is shown is cut short where it is long.
+  // A long value is truncated for display and cannot be parsed, so assume that appends could build
+  // it.
   if (!shown.endsWith('"') || parts.size * shown.length > triesMax) return parts.size > 0;
   const whole = JSON.parse(shown) as string;
   for (const at of made) {
@@ -106,7 +119,7 @@ function makersOf(
   });
 }
 
-/** Two values, each written once, that both have to be there at one time. */
+/** Describes two values, each written once, that would both have to be current at the same time. */
 function clashText(
   columns: Columns,
   { partition, machine }: Decision,
@@ -144,7 +157,7 @@ function spanOf(operations: readonly Operation[]): { from: number; to: number } 
   return { from, to };
 }
 
-/** From the first return of a value's operations to their last call. */
+/** Describes the interval from the first return of a value's operations to their last call. */
 function spanText(operations: readonly Operation[], describe: Describe): string {
   const { from, to } = spanOf(operations);
   const first = operations.find((o) => o.return === from);
