@@ -1,6 +1,6 @@
 /**
- * Faults and changes of leader, to be marked in the timeline: a file of JSON lines, each
- * `{"from": 120, "to": 180, "label": "partition"}` in the history's unit of time.
+ * Reads the faults and leader changes to highlight in a timeline. The file has one JSON object per
+ * line, such as `{"from": 120, "to": 180, "label": "partition"}`, in the history's time unit.
  */
 import { readFileSync } from 'node:fs';
 import type { Band } from '../history/timeline/data.ts';
@@ -40,6 +40,6 @@ function bandOf(line: string, where: string): Band {
   throw new UsageError(
     'no-faults',
     `${where}: expected a fault`,
-    'Write {"from": 120, "to": 180, "label": "partition"}, one a line.',
+    'Write {"from": 120, "to": 180, "label": "partition"}, one per line.',
   );
 }

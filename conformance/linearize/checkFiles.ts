@@ -18,14 +18,14 @@ interface FilesToCheck {
   readonly specFlags: SpecFlags;
   readonly files: readonly string[];
   readonly model?: string;
-  /** As JSON. */
+  /** The initial value, as JSON text. */
   readonly init?: string;
   readonly consistency: Consistency;
   /** The name that the user gave for the consistency model. */
   readonly named: string;
   readonly limitMs?: number;
   readonly recover: boolean;
-  /** Includes the order that was found. */
+  /** Whether results include the order that was found. */
   readonly order?: boolean;
   readonly timeline?: { readonly bands: readonly Band[] };
   readonly workers?: number;
@@ -39,11 +39,11 @@ export interface FileJob {
   readonly file: string;
   readonly specFlags?: SpecFlags;
   readonly model?: string;
-  /** As JSON. */
+  /** The initial value, as JSON text. */
   readonly init?: string;
   readonly consistency: string;
   readonly recover: boolean;
-  /** Includes the order that was found. */
+  /** Whether results include the order that was found. */
   readonly order?: boolean;
   readonly limitMs?: number;
   readonly timeline?: { readonly bands: readonly Band[]; readonly command: string };
@@ -53,7 +53,10 @@ export interface FileJob {
 /** Whether this is the path of a model rather than its name. */
 export const isModelFile = (name: string): boolean => /\.[cm]?[jt]s$/.test(name);
 
-/** A user's model or spec may spend any time in one step, so it runs in a thread that can be stopped. */
+/**
+ * A user's model or spec may take arbitrarily long in one step, so it runs in a thread that can be
+ * terminated.
+ */
 const runsUserCode = ({ model = '', specFlags }: Pick<FileJob, 'model' | 'specFlags'>): boolean =>
   isModelFile(model) || specFlags?.spec !== undefined;
 
@@ -61,7 +64,7 @@ const runsUserCode = ({ model = '', specFlags }: Pick<FileJob, 'model' | 'specFl
 const threadsFromBytes = 4 * 1024 * 1024;
 
 /**
- * A worker of Node 20 can only load built code. Without a build, files are checked in this thread.
+ * On Node 20, a worker can only load built code. Without a build, files are checked in this thread.
  */
 async function workerPath(): Promise<string | undefined> {
   const { builtWorker } = await import('../model/workerPool.ts');
@@ -73,7 +76,7 @@ export async function checkFiles(o: FilesToCheck): Promise<FileResult[]> {
   const threads = jobs.length === 1 ? 1 : Math.min(o.workers ?? (await cores()), jobs.length);
   const own = runsUserCode(o);
   const several = threads > 1 && (o.workers !== undefined || large(o));
-  // A thread has no standard input.
+  // A worker thread has no standard input.
   const path = own || several ? await workerPath() : undefined;
   if (path !== undefined && !o.files.includes('-')) {
     // A user's model gets a thread even for one file, so that the limit can stop it within a step.

@@ -1,21 +1,24 @@
 /**
  * Checks history files in worker threads. Results are in the order of the files, and the first
- * error stops the rest.
+ * error stops the remaining checks.
  *
  * An abort terminates the threads instead of waiting for their searches. So does the time limit, if
- * a thread is stuck in one call of a slow model. What it had found by then is its result.
+ * a thread is stuck in one call of a slow model. The thread's last partial result is then reported.
  */
 import type { FileResult } from '../history/linearizeFiles.ts';
 import { HistoryError } from '../history/operation.ts';
 import { WorkerPool } from '../model/workerPool.ts';
 import type { FileJob } from './checkFiles.ts';
 
-/** A worker's result. An invalid history is a result too, not a failure of the worker. */
+/**
+ * A worker's result. An invalid history yields the error message `bad`, and is not a worker
+ * failure.
+ */
 export type JobAnswer = { readonly results: FileResult[] } | { readonly bad: string };
 
 interface Threads {
   readonly count: number;
-  /** The module of a worker. */
+  /** The path of the worker's module. */
   readonly path: string;
   readonly signal: AbortSignal;
 }
@@ -45,10 +48,13 @@ export async function inThreads(
   }
 }
 
-/** A thread gets a moment to end its search by itself, but at most a tenth of the limit. */
+/**
+ * A thread is terminated after this multiple of the time limit, so that it has a grace period in
+ * which to stop its own search. The grace period must stay below a tenth of the limit.
+ */
 const lateShare = 1.06;
 
-/** Explaining a violation does not count towards the limit, and has this limit of its own. */
+/** Explaining a violation does not count towards the time limit, and has this separate limit. */
 const explainMs = 2000;
 
 async function resultsOf(pool: FilePool, job: FileJob): Promise<FileResult[]> {

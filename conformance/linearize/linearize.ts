@@ -21,13 +21,13 @@ export interface LinearizeRequest extends SpecFlags {
   readonly consistency: string;
   readonly limit?: string;
   readonly recover: boolean;
-  /** Includes the order that was found. */
+  /** Whether results include the order that was found. */
   readonly order?: boolean;
   /** The file for the timeline of the first failing history, or else of the first history. */
   readonly html?: string;
-  /** Whether a reporter shows timelines. */
+  /** Whether to render timelines, because a reporter shows them. */
   readonly drawn?: boolean;
-  /** Spans to mark in timelines. */
+  /** The path of a file of faults to highlight in timelines. */
   readonly faults?: string;
   /** The number of threads for several files. Default: one per core. */
   readonly workers?: number;

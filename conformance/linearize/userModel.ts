@@ -1,6 +1,6 @@
 /**
- * Loads the model of `--model`: a built-in one, or a user's file that exports it as `model` or by
- * default. That file is the only user code that runs.
+ * Loads the model of `--model`: a built-in one, or a user's file that exports it as `model` or as
+ * its default export. That file is the only user code that runs.
  */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -9,7 +9,7 @@ import { UsageError } from '../sources/usageError.ts';
 import { isModelFile } from './checkFiles.ts';
 
 export async function modelFor(name: string, cwd: string): Promise<Model> {
-  // The common model loads without the others.
+  // Load the most common model directly, without importing the others.
   if (name === 'kv') return (await import('../history/models/kv.ts')).kv;
   const { modelNamed, modelNames } = await import('../history/models/models.ts');
   const built = modelNamed(name);
@@ -39,7 +39,7 @@ export async function modelFor(name: string, cwd: string): Promise<Model> {
   );
 }
 
-/** Why an export is not a model. */
+/** Returns the reason why an export is not a valid model, or undefined if it is one. */
 function faultOf(value: unknown): string | undefined {
   if (typeof value !== 'object' || value === null) return 'exports a model that is not an object';
   const { name, operations, init, step, ...others } = value as Record<string, unknown>;

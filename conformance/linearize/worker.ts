@@ -1,4 +1,4 @@
-/** One worker thread of `bisim linearize`: checks the files it is given until it is ended. */
+/** The worker thread of `bisim linearize`. It checks the files that the pool sends to it. */
 import type { FileResult } from '../history/linearizeFiles.ts';
 import { HistoryError } from '../history/operation.ts';
 import { answering } from '../model/workerJob.ts';

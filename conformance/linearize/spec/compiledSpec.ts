@@ -14,14 +14,20 @@ import { cfgText } from '../../tlc/cfgText.ts';
 import type { Signature } from './mapping.ts';
 
 export interface CompiledSpec extends Signature {
-  /** Has each action of Next, and one for each `Range`. */
+  /** A transition system with each action of Next, and an extra action for each `Range`. */
   readonly system: EngineSystem;
-  /** By action: one entry for each occurrence in Next, undefined if its sets depend on the state. */
+  /**
+   * For each action, one entry per occurrence in Next. An entry is undefined if the quantified sets
+   * depend on the state.
+   */
   readonly ranges: ReadonlyMap<string, readonly (Range | undefined)[]>;
   readonly cfg: Cfg;
 }
 
-/** An action that is enabled if the quantifiers around an occurrence offer its arguments. */
+/**
+ * A synthetic action that is enabled iff its arguments lie in the sets of the quantifiers around
+ * one occurrence of an action in Next.
+ */
 interface Range extends Action {
   /** The parameters that Next computes from the state, which are therefore not tested. */
   readonly computed: readonly string[];
@@ -52,7 +58,7 @@ export async function compileSpec(
   const bound = wanted(operators.map(({ name }) => name.split('!').at(-1)!));
   const leavesFor = (names: readonly string[]): readonly Leaf[] =>
     leavesOf(syntax, { ...source, cfg, bound: names });
-  // One name at a time: otherwise `Delete(k) == Put(k, Nil)` would dissolve into Put.
+  // Expand one name at a time. Otherwise `Delete(k) == Put(k, Nil)` would be inlined as Put.
   const found = [
     ...[...new Set(bound)].flatMap((name) =>
       leavesFor([name]).filter((leaf) => nameOf(leaf) === name),
@@ -79,7 +85,10 @@ export async function compileSpec(
   return { system, ranges, actions, variables: system.variables, cfg };
 }
 
-/** The leaf with stuttering in place of its action and of the conjuncts beside it. */
+/**
+ * Builds the range action of a leaf of Next, by dropping its sibling conjuncts and replacing its
+ * action with a stuttering step.
+ */
 function rangeOf(
   syntax: SpecSyntax,
   leaf: Leaf,

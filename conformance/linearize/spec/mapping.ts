@@ -1,6 +1,7 @@
 /**
- * Finds the rules for every operation of a history. An inferred rule must use all recorded fields,
- * since dropping one could hide a violation; only an explicit `--action` may ignore a field.
+ * Maps every operation of a history to the rules that translate it into spec actions. An inferred
+ * rule must use all recorded fields, since dropping one could hide a violation; only an explicit
+ * `--action` may ignore a field.
  */
 import { operationNamed } from '../../history/file/foreign/fieldNames.ts';
 import { asking } from '../../history/file/lineReader.ts';
@@ -10,7 +11,7 @@ import { UsageError } from '../../sources/usageError.ts';
 import { fieldArgument, ruleExample, ruleText, usesField } from './rules.ts';
 import type { Field, FieldArgument, Rule } from './rules.ts';
 
-/** What rules may refer to. */
+/** The parts of a spec that rules may refer to. */
 export interface Signature {
   /** The parameter names of each action of Next. */
   readonly actions: ReadonlyMap<string, readonly string[]>;
@@ -18,9 +19,9 @@ export interface Signature {
 }
 
 export interface Mapping {
-  /** By operation name; an operation may follow any one of its rules. */
+  /** The rules for each operation name. An operation may follow any one of its rules. */
   readonly rules: ReadonlyMap<string, readonly Rule[]>;
-  /** No action takes the key, so each key has its own instance of the spec. */
+  /** True if no action takes the key, so that each key has its own instance of the spec. */
   readonly isPerKey: boolean;
   readonly notes: readonly string[];
 }
@@ -133,7 +134,7 @@ function inferRule(
     const withResult = assign(params, [...key, ...values, fieldArgument('result')]);
     const args = assign(params, [...key, ...values]);
     if (args !== undefined && !has(operations, 'result')) {
-      // Results that are all null may be unrecorded, or may be what a broken system returned.
+      // If all results are null, they may be unrecorded, or a broken system may have returned null.
       const isAmbiguous = variables.length > 0 && !withoutResult.test(canonical(op));
       return isAmbiguous ? [] : [{ op, calls: [{ action, args }] }];
     }
@@ -148,7 +149,10 @@ function inferRule(
   return [];
 }
 
-/** Without a recorded result, a spare parameter is more likely an input that the history lacks. */
+/**
+ * Whether a spare parameter can be taken for the result. Without a recorded result, it is more
+ * likely an input that the history lacks.
+ */
 function mayReturn(operations: readonly Operation[], params: readonly string[]): boolean {
   const isUnanswered = operations.every(({ status }) => status === 'info');
   return (
@@ -217,7 +221,7 @@ function noRule(operations: readonly Operation[], signature: Signature): UsageEr
   );
 }
 
-/** Returns the action's parameters. */
+/** Returns the action's parameters, or throws a usage error if the spec has no such action. */
 export function requireAction(action: string, signature: Signature): readonly string[] {
   const params = signature.actions.get(action);
   if (params !== undefined) return params;

@@ -33,9 +33,9 @@ interface ResultVariable {
 
 export interface Rule {
   readonly op: string;
-  /** Taken in sequence, as one atomic step. */
+  /** The actions to take in sequence, as one atomic step. */
   readonly calls: readonly Call[];
-  /** What the operation's result must equal afterwards. */
+  /** The value that the operation's result must equal after the calls. */
   readonly returns?: Literal | ResultVariable;
 }
 
@@ -54,7 +54,10 @@ export function usesField({ calls, returns }: Rule, field: Field): boolean {
   return calls.some(({ args }) => args.some((argument) => isField(argument, field)));
 }
 
-/** Returns undefined if the field has no such part. */
+/**
+ * Returns the part of the operation that the argument refers to, or undefined if it has no such
+ * part.
+ */
 export function select({ field, path }: FieldArgument, operation: Operation): unknown {
   return path.reduce<unknown>(
     (value, part) =>

@@ -75,7 +75,7 @@ export class SpecValues {
   }
 }
 
-/** Undefined leaves an argument to the quantifiers of Next. */
+/** The arguments of an action. An undefined one ranges over its quantifier in Next. */
 type Arguments = readonly (Value | undefined)[];
 
 /** The most states that one order of operations may lead to. */
@@ -83,7 +83,7 @@ const statesMax = 100_000;
 
 export class StateSet {
   constructor(
-    /** Equal exactly for equal sets. */
+    /** A canonical key: two sets have the same key iff they are equal. */
     readonly key: string,
     readonly states: readonly State[],
     private readonly variables: readonly string[],
@@ -153,14 +153,16 @@ export class SpecMachine {
 
   isReadOnly(operation: Operation): boolean {
     const { system } = this.#options.spec;
-    // All rules count: the explanation drops a read-only operation to see whether its result is at fault.
+    // Consider all rules, whatever the result: the explanation drops a read-only operation to test
+    // whether its result is at fault.
     return (this.#options.rules.get(operation.op) ?? []).every(({ calls }) =>
       calls.every(({ action }) => system.isReadOnly(this.#callOf(action, []))),
     );
   }
 
   /**
-   * A client's request that the cfg's sets exclude says nothing about the system under test.
+   * Checks that a request's arguments lie within the sets of the cfg. A request outside them says
+   * nothing about the system under test.
    * @throws {@link HistoryError} for such a request, which would otherwise look like a violation.
    */
   checkRequest(operation: Operation): void {
@@ -184,7 +186,7 @@ export class SpecMachine {
       if (range === undefined) return false;
       const tested = new Map(given.filter(([param]) => !range.computed.includes(param)));
       const call = { action: range.name, args: tested };
-      // An open argument may range over an infinite set.
+      // Evaluation may fail, because an unspecified argument can range over an infinite set.
       return ifEvaluable(() => system.isEnabled(this.initial.states[0]!, call)) === false;
     });
   }

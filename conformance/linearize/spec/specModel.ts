@@ -31,7 +31,10 @@ interface SpecModelOptions extends SpecFlags {
 /** Without `--limit`, a single step of the spec may take this long. */
 const stepMsMax = 60_000;
 
-/** Depends on the history, whose operation names and fields determine the mapping to actions. */
+/**
+ * Builds the model for one history, whose operation names and fields determine the mapping to
+ * actions.
+ */
 export async function specModel(
   options: SpecModelOptions,
   columns: Columns,
@@ -116,14 +119,18 @@ async function compile(
 const actionsIn = (rules: readonly Rule[]): string[] =>
   rules.flatMap(({ calls }) => calls.map(({ action }) => action));
 
-/** Runs the spec within limits, and turns its failures into errors that cannot become a violation. */
+/**
+ * Returns a function that evaluates the spec within limits, and turns its failures into errors so
+ * that they cannot be mistaken for a violation.
+ */
 function evaluator(timeoutMs: number): <T>(operation: Operation | undefined, work: () => T) => T {
   const allowance = { timeoutMs, memoryMb: Infinity };
   let calls = 0;
   return (operation, work) => {
     try {
       calls += 1;
-      // Measuring the heap costs more than most steps, but states accumulate across them.
+      // Measuring the heap costs more than most steps, so do it only occasionally. It is still
+      // needed, because states accumulate across steps.
       return calls % 1024 === 0 ? within(budgetOf(allowance), work) : withinLate(allowance, work);
     } catch (cause) {
       const subject = operation === undefined ? 'the initial state' : operationText(operation);
@@ -147,7 +154,7 @@ function evaluator(timeoutMs: number): <T>(operation: Operation | undefined, wor
   };
 }
 
-/** The first row of each combination of inputs. */
+/** Returns the first row of each distinct combination of inputs. */
 function distinctRequests(
   { op, key, value, to, process }: Columns,
   history: readonly Operation[],
