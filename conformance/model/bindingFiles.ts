@@ -1,6 +1,6 @@
 /**
- * From the path of a binding to all that runs it: the binding itself, its model's files, and the
- * sources it is made of, by whose hash its results are kept.
+ * Loads a binding from its path, together with its model's files and the source files that it
+ * imports. The hash of those sources is part of the cache key for its results.
  */
 import { statSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
@@ -21,23 +21,23 @@ import { projectRoot, requireFile, specFiles, type SpecFiles } from './specFiles
 
 type CodeBinding = AnyBinding | AnyRunningBinding;
 
-/** By default a binding that runs code. */
+/** A loaded binding and its files. By default, `B` is a binding that runs code. */
 export interface BoundModel<B = CodeBinding> {
   readonly binding: B;
   /** Absolute path of the binding's file. */
   readonly path: string;
   readonly files: SpecFiles;
   readonly closure: CodeClosure;
-  /** Of every file of the closure. */
+  /** The hash of all files in `closure`. */
   readonly hash: string;
 }
 
 interface BindingGiven {
   readonly path: string;
-  /** A cfg other than the binding's own `model`. */
+  /** A cfg to use instead of the binding's own `model`. */
   readonly cfg?: string;
   readonly from: string;
-  /** Limits the loading of the file, in seconds. */
+  /** The time limit for loading the file, in seconds. */
   readonly timeout?: number | undefined;
 }
 
@@ -50,14 +50,17 @@ export async function bindingFiles({
   const path = requireFile(
     resolve(from, given),
     'binding',
-    'Give the file that exports what defineBinding returns.',
+    'Give the file that exports the result of defineBinding.',
   );
-  // Transpiling is most of what loading costs; what is kept is known by the source's own hash.
+  // Transpiling dominates the loading time, so its output is cached by the hash of the source.
   const binding = await loadAnyBinding(path, cacheFolder('transpiled'), timeout && timeout * 1000);
   return boundModel(binding, { path, ...(cfg !== undefined && { cfg }), from });
 }
 
-/** For `bisim validate`: a binding for recordings alone will do. */
+/**
+ * Like `bindingFiles`, but also accepts a binding that only describes recordings, for `bisim
+ * validate`.
+ */
 export async function recordedFiles(
   given: BindingGiven,
 ): Promise<BoundModel<CodeBinding | RecordedSpec>> {
@@ -68,7 +71,7 @@ export async function recordedFiles(
   return recorded === undefined ? bindingFiles(given) : boundModel(recorded, { ...given, path });
 }
 
-/** Of a binding that is loaded already; `path` is the file it came from. */
+/** Resolves the files of a binding that has already been loaded from `path`. */
 export async function boundModel<B extends CodeBinding | RecordedSpec>(
   binding: B,
   given: BindingGiven,
@@ -81,7 +84,7 @@ export async function boundModel<B extends CodeBinding | RecordedSpec>(
   return { binding, path, files, closure, hash: hashFiles(root, closure.files) };
 }
 
-/** What a binding names, relative to its project. */
+/** Resolves the spec, cfg and libraries that a binding names, relative to its project root. */
 export function modelFiles(
   binding: Pick<CodeBinding, 'spec' | 'model' | 'libraries'>,
   given: Omit<BindingGiven, 'path'>,
@@ -98,11 +101,14 @@ export function modelFiles(
   });
 }
 
-/** How a binding names the spec's actions: Next is taken apart into these. */
+/** The action names that a binding uses. Next is decomposed into these actions. */
 export const namesOf = ({ actions, ignored = [] }: AnyBinding | AnyRunningBinding): string[] =>
   [...Object.keys(actions), ...ignored].sort();
 
-/** A result of code is not kept under the hash of what stood there before it was edited. */
+/**
+ * Whether the binding's sources still match their hash. A result must not be cached under that hash
+ * if they were edited during the run.
+ */
 export function isUnchanged(
   root: string,
   { closure, hash }: Pick<BoundModel, 'closure' | 'hash'>,
@@ -110,12 +116,18 @@ export function isUnchanged(
   return isStill(hash, () => hashFiles(root, closure.files));
 }
 
-/** The sources of a binding, and whether they determine its results. */
+/**
+ * Returns the source files of a binding. The closure is marked opaque if they do not determine its
+ * results.
+ */
 export function closureOf(binding: CodeBinding | RecordedSpec, path: string): CodeClosure {
   return isRunning(binding) ? running(codeClosure(path)) : codeClosure(path);
 }
 
-/** Through a package, code that runs may reach a server that no import names. */
+/**
+ * Marks the closure of a running binding as opaque if it imports a third-party package, through
+ * which it may reach a server whose code is not in the closure.
+ */
 function running(closure: CodeClosure): CodeClosure {
   const other = closure.packages.find((name) => !/^bisim(\/|$)/.test(name) && !isBuiltin(name));
   if (closure.opaque !== undefined || other === undefined) return closure;
@@ -131,7 +143,10 @@ function modelOf(
   return binding.model === undefined ? undefined : resolve(root, binding.model);
 }
 
-/** A model MCName-bounds.cfg has the root module MCName.tla beside it, else the spec is the root. */
+/**
+ * The root module of MCName-bounds.cfg is MCName-bounds.tla or MCName.tla in the same folder. If
+ * neither exists, it is the spec itself.
+ */
 function rootModule(spec: string, cfg: string | undefined): string {
   if (cfg === undefined) return spec;
   const stem = cfg.replace(/\.cfg$/, '');

@@ -1,4 +1,4 @@
-/** The proofs of models.json, with the mutants that are aimed at them. */
+/** The proofs declared in models.json, each with the mutants that it must kill. */
 import { join, relative, resolve } from 'node:path';
 import { includesModule, moduleFile, specClosure } from '../sources/specClosure.ts';
 import { UsageError } from '../sources/usageError.ts';

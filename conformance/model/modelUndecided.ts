@@ -1,4 +1,7 @@
-/** A limit was reached before TLC had seen all states: no verdict, and no fault of the user's. */
+/**
+ * Thrown when a limit or an interrupt stops a check before it has explored all states. There is no
+ * verdict, and it is not a usage error. `next` tells the user what to do.
+ */
 export class ModelUndecided extends Error {
   override readonly name = 'ModelUndecided';
   readonly next: string | undefined;

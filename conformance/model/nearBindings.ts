@@ -8,7 +8,10 @@ import { dirname, join } from 'node:path';
 const isSource = (name: string): boolean =>
   /\.[cm]?[jt]s$/.test(name) && !/\.(test|spec|types|d)\.[cm]?[jt]s$/.test(name);
 
-/** Other files in the folders of `named` that bind a spec of this name. Pure bindings take precedence. */
+/**
+ * Finds other files in the folders of `named` that bind the given spec. Pure bindings take
+ * precedence.
+ */
 export function nearBindings(named: readonly string[], spec: string): string[] {
   const folders = [...new Set(named.map((path) => dirname(path)))];
   const near = folders

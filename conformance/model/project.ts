@@ -1,6 +1,6 @@
 /**
- * Everything the config names, read and tied together: models with the modules they are made
- * of and the binding that replays them, mutants with the model that kills them.
+ * Loads a project from its config. It links each model to its modules and to the binding that
+ * replays it, and each mutant to the model that must kill it.
  */
 import { existsSync } from 'node:fs';
 import { basename, isAbsolute, join, parse, relative, resolve } from 'node:path';
@@ -22,41 +22,41 @@ import { readModels, readMutants } from './tables.ts';
 
 interface BindingFile {
   readonly path: string;
-  /** The spec it binds, absolute. */
+  /** The absolute path of the spec that it binds. */
   readonly spec: string;
   readonly closure: CodeClosure;
-  /** Of every file of the closure. */
+  /** The hash of all files in `closure`. */
   readonly hash: string;
-  /** What it calls its actions. */
+  /** The action names that the binding uses. */
   readonly names: readonly string[];
-  /** Its subjects are live, so only one task may use it at a time. */
+  /** Whether it drives a running system, in which case only one task may use it at a time. */
   readonly isRunning?: boolean;
 }
 
 export interface Model {
-  /** The stem of its cfg, unique in the project. */
+  /** The name of its cfg file without the extension, which is unique in the project. */
   readonly name: string;
   readonly row: ModelRow;
-  /** Folder of the room, relative to the root. */
+  /** The spec directory, relative to the root. */
   readonly room: string;
   readonly module: string;
   readonly cfg: string;
   readonly closure: SpecClosure;
-  /** Of its modules and its cfg: what a graph recorded from it must carry. */
+  /** The hash of its modules and cfg. A recorded graph is valid only if it has the same hash. */
   readonly hash: string;
   readonly binding?: BindingFile;
-  /** What its binding calls its actions, where there is one. */
+  /** The action names that its binding uses, if it has one. */
   readonly bound?: readonly string[];
-  /** The command of the adapter that replays it, in place of a binding. */
+  /** The command of the adapter that replays it instead of a binding. */
   readonly exec?: string;
 }
 
 export interface Mutant {
   readonly row: MutantRow;
   readonly kind: 'spec' | 'code';
-  /** The model that must kill it. */
+  /** The model that must kill the mutant. */
   readonly model: Model;
-  /** The model that must pass without it. */
+  /** The model that must pass without the mutation. */
   readonly control: Model;
 }
 
@@ -82,14 +82,17 @@ export interface Project {
   readonly harnesses: readonly DeclaredHarness[];
 }
 
-/** Reads the whole project, whatever its tiers; a table that names what is not there is refused. */
+/**
+ * Loads the whole project, regardless of tiers. Throws if a manifest refers to a missing file or
+ * model.
+ */
 export async function loadProject(loaded: LoadedConfig, cacheFolder?: string): Promise<Project> {
   const { root, config } = loaded;
   const libraries = await librariesIn(root, config);
   const models: Model[] = [];
   const proofRows: { row: ProofRow; folder: string }[] = [];
   const combinations: DeclaredCombinations[] = [];
-  const tables: { path: string; room: string }[] = [];
+  const tables: { path: string; declaredIn: string }[] = [];
   for (const room of config.rooms) {
     const folder = resolve(root, room.specs);
     const bindings: BindingFile[] = [];
@@ -98,7 +101,7 @@ export async function loadProject(loaded: LoadedConfig, cacheFolder?: string): P
     }
     const path = join(folder, 'models.json');
     const table = readModels(path);
-    if (table.mutants !== undefined) tables.push({ path: join(folder, table.mutants), room: path });
+    if (table.mutants !== undefined) tables.push({ path: join(folder, table.mutants), declaredIn: path });
     proofRows.push(...table.proofs.map((row) => ({ row, folder })));
     combinations.push(...table.combinations.map((row) => readCombinations(row, root, folder)));
     for (const row of table.models) {
@@ -164,7 +167,7 @@ async function readBinding(
   const closure = closureOf(binding, path);
   const absolute = isAbsolute(spec) ? spec : resolve(root, spec);
   if (!existsSync(absolute)) {
-    throw new UsageError('no-spec', `${given} binds ${spec}, which is not there`, 'Correct spec.');
+    throw new UsageError('no-spec', `${given} binds ${spec}, which does not exist`, 'Correct spec.');
   }
   const hash = hashFiles(root, closure.files);
   return {
@@ -188,7 +191,10 @@ interface RoomContext {
 const isReplayed = ({ replay, tours, mode }: ModelRow): boolean =>
   replay || tours || mode === 'simulate' || mode === 'guided';
 
-/** A model that no named binding fits may have one beside them. */
+/**
+ * If no configured binding fits a replayed model, looks for one in the folders of the configured
+ * bindings.
+ */
 async function addNearBinding(
   { root, folder, libraries, bindings }: RoomContext & { readonly bindings: BindingFile[] },
   row: ModelRow,
@@ -220,10 +226,11 @@ function readModel(context: RoomContext, row: ModelRow): Model {
   const model = { name, row, room, module, cfg, closure, hash };
   if (!isReplayed(row)) return model;
   const named = bindings.filter(({ spec }) => includesModule(closure, spec));
-  // A comment may speak of another spec of the room.
+  // Ignore comments to resolve an ambiguity, since a comment may mention another spec in the
+  // directory.
   const used = named.length > 1 ? specClosure(module, libraries, withoutComments) : closure;
   const included = named.filter(({ spec }) => includesModule(used, spec));
-  // The binding of a spec that extends another one takes precedence over that one's.
+  // If one spec extends another, the binding of the extending spec takes precedence.
   const fitting = included.filter(
     ({ spec }) =>
       !included.some(
@@ -237,7 +244,7 @@ function readModel(context: RoomContext, row: ModelRow): Model {
   if (binding === undefined || fitting.length > 1) {
     throw new UsageError(
       'no-binding',
-      `${name} is to be replayed, and ${fitting.length} bindings of its room fit it, not one`,
+      `${name} needs exactly one binding for replay, but ${fitting.length} in its spec directory match`,
       'Name the binding of its spec in bisim.config.ts (docs/bisim/reference/config.md), or set replay to false in models.json.',
     );
   }
@@ -254,12 +261,15 @@ function withExec(model: Model, exec: string): Model {
   );
 }
 
-/** Of the modules and the cfg as they are now; recorded graphs carry it. */
+/** Hashes the current contents of a model's modules and cfg. Recorded graphs store this hash. */
 export function modelHash(root: string, { files }: SpecClosure, cfg: string): string {
   return hashParts([hashFiles(root, files), hashFiles(root, [cfg])]);
 }
 
-/** Named by the row, or as the model, or as what stands before the first dash of its name. */
+/**
+ * The root module is the row's `module`, or else is named after the model. If that file does not
+ * exist, the part of the model's name before the first dash is tried.
+ */
 function rootModule(folder: string, { module, model }: ModelRow): string {
   const own = moduleFile(folder, module ?? model);
   const shared = moduleFile(folder, model.split('-')[0] ?? model);
@@ -301,8 +311,8 @@ function tieMutant(root: string, table: string, row: MutantRow, models: readonly
     if (model !== undefined && found.length === 1) return model;
     throw new UsageError(
       'no-model',
-      `${relative(root, table)}: ${row.id} names ${name}, and ${found.length} models are called so`,
-      'Name a cfg of models.json without its ending.',
+      `${relative(root, table)}: ${row.id} names ${name}, but ${found.length} models have that name`,
+      'Name a cfg listed in models.json, without its extension.',
     );
   };
   const kind = row.file.endsWith('.tla') ? 'spec' : 'code';

@@ -1,32 +1,41 @@
-/** What the parts of a run share, and how one of them says that it could not be done. */
+/** The context that the tasks of a run share, and the form in which a task reports an error. */
 
-/** What every task of a run shares. Plain data: it crosses from one thread to another. */
+/**
+ * The settings shared by all tasks of a run. It must be plain data, because it is sent to worker
+ * threads.
+ */
 export interface RunContext {
   readonly root: string;
   readonly libraries: readonly string[];
   readonly limits: { readonly timeoutMs: number; readonly memoryMb: number };
   readonly seed: number;
-  /** Results are kept here; a fresh folder under --no-cache. */
+  /** The folder of the result cache. With --no-cache, it is a new, empty folder. */
   readonly cache: string;
-  /** Transpiled sources of bindings. */
+  /** The cache folder for the transpiled sources of bindings. */
   readonly transpiled: string;
-  /** Folders of the run's own, removed at its end. */
+  /** The run's temporary folder, which is removed when the run ends. */
   readonly temporary: string;
-  /** Absent where there is no Java: recorded graphs are all there is. */
+  /** Absent if Java is unavailable, in which case only recorded graphs can be used. */
   readonly tlc?: { readonly jar: string; readonly sha256: string; readonly version: string };
-  /** Of the toolkit, the lockfile and Node: part of the key of every result of code. */
+  /**
+   * A hash of the toolkit, the lockfile and Node. It is part of the cache key of every result that
+   * runs code.
+   */
   readonly surroundings: string;
-  /** Small graphs are written to specs/**\/recorded. */
+  /** Whether to write small graphs to specs/**\/recorded. */
   readonly record: boolean;
-  /** False: TLC alone checks models and spec mutants. */
+  /** If false, only TLC checks models and spec mutants. */
   readonly secondOpinion?: boolean | undefined;
   /** Replaces the default budget of the engine's second opinion. */
   readonly engineTimeoutMs?: number | undefined;
-  /** Some reporter shows graphs: small ones are kept whole. */
+  /** Whether a reporter displays graphs, so that small ones must be retained in full. */
   readonly pictures?: boolean;
 }
 
-/** Why a task could not be done, as a kind that decides the exit code. */
+/**
+ * Why a task failed. `exit` decides the exit code, `what` names the task, and `next` tells the user
+ * what to do.
+ */
 export interface TaskError {
   readonly exit: 'violation' | 'usage' | 'environment' | 'inconclusive';
   readonly what: string;
@@ -37,8 +46,8 @@ export interface TaskError {
 
 export interface TaskTools {
   readonly signal: AbortSignal;
-  /** What the task is doing, for the live line. */
+  /** Reports what the task is doing, for the progress line. */
   readonly detail: (text: string) => void;
-  /** What the user should see though the run goes on: a damaged cache entry. */
+  /** Reports a problem that does not stop the run, such as a damaged cache entry. */
   readonly warn: (text: string) => void;
 }

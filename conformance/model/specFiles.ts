@@ -1,6 +1,6 @@
 /**
- * Resolves the files of a model: the root module, its cfg, and the folders whose modules it may extend.
- * An unsuitable path is refused here, before any JVM starts.
+ * Resolves the files of a model: the root module, its cfg, and the folders whose modules it may
+ * extend. An unsuitable path is rejected here, before any JVM starts.
  */
 import { existsSync, readdirSync, statSync, readFileSync } from 'node:fs';
 import { basename, dirname, extname, join, resolve } from 'node:path';
@@ -21,44 +21,55 @@ export interface SpecFiles {
   readonly module: string;
   /** Absolute path of the .cfg. */
   readonly cfg: string;
-  /** The cfg's stem. */
+  /** The name of the cfg file, without its extension. */
   readonly name: string;
   readonly libraryPaths: readonly string[];
-  /** The folder of the nearest bisim.config.ts or package.json upwards, else the current one. */
+  /**
+   * The project root: the nearest enclosing folder with a bisim.config.ts or package.json, or else
+   * the module's folder.
+   */
   readonly root: string;
-  /** What a binding calls its actions, where the files are those of one. */
+  /** The action names that the binding uses, if the files belong to a binding. */
   readonly bound?: readonly string[];
-  /** By action: the arguments that an adapter receives after the constant ones. */
+  /** For each action, the arguments that an adapter receives after the constant ones. */
   readonly picked?: Readonly<Record<string, readonly string[]>>;
 }
 
 interface SpecGiven {
-  /** Path of a .tla, or its stem. */
+  /** The path of a .tla file, with or without the extension. */
   readonly spec: string;
-  /** Path of a .cfg, from `from` or from the spec's folder; the spec's own name if not given. */
+  /**
+   * The path of a .cfg file, relative to `from` or to the spec's folder. Default: the cfg named
+   * after the spec.
+   */
   readonly cfg?: string;
-  /** Further folders of modules, before those of the config. */
+  /** Additional module folders, which are searched before those of the config. */
   readonly libraries?: readonly string[];
-  /** The CommunityModules too, which may have to be fetched. */
+  /** Whether to include the CommunityModules, which may have to be downloaded. */
   readonly community?: boolean | undefined;
-  /** What relative paths start from. */
+  /** The folder against which relative paths are resolved. */
   readonly from: string;
 }
 
-/** A regular file, or a UsageError that says what it is instead. */
+/**
+ * Returns `path` if it is a regular file, and otherwise throws a UsageError with the hint `next`.
+ */
 export function requireFile(path: string, what: string, next: string): string {
   const found = statSync(path, { throwIfNoEntry: false });
   if (found?.isFile()) return path;
-  const is = found === undefined ? 'there is no' : 'a folder or device is no';
+  const is = found === undefined ? 'there is no' : 'a folder or device is not a';
   throw new UsageError('no-file', `${is} ${what}: ${path}`, next);
 }
 
 function requireFolder(path: string): string {
   if (statSync(path, { throwIfNoEntry: false })?.isDirectory()) return path;
-  throw new UsageError('no-library', `there is no folder of modules ${path}`, 'Correct its path.');
+  throw new UsageError('no-library', `there is no module folder ${path}`, 'Correct its path.');
 }
 
-/** The folder of the nearest config or package.json from `from` upwards; `from` where none is. */
+/**
+ * Returns the nearest folder at or above `from` that has a config or a package.json, or else `from`
+ * itself.
+ */
 export function projectRoot(from: string): string {
   for (let folder = resolve(from); ; folder = dirname(folder)) {
     const marks = [...configNames, 'package.json'];
@@ -76,7 +87,7 @@ export async function specFiles(asked: SpecGiven): Promise<SpecFiles> {
     'Give the path of the root .tla file.',
   );
   if (extname(module) !== '.tla') {
-    throw new UsageError('no-module', `${module} is no .tla file`, 'Give the root .tla file.');
+    throw new UsageError('no-module', `${module} is not a .tla file`, 'Give the root .tla file.');
   }
   const root = projectRoot(dirname(module));
   const named = (libraries ?? []).map((path) => requireFolder(resolve(from, path)));
@@ -94,7 +105,10 @@ async function librariesOf(root: string, community = false): Promise<string[]> {
   return librariesIn(root, { ...named, community: community || named.community });
 }
 
-/** The folders that a config names, as far as they are there; what it asks to be fetched is fetched. */
+/**
+ * Returns the library folders of a config that exist, and downloads the CommunityModules if it asks
+ * for them.
+ */
 export async function librariesIn(
   root: string,
   { libraries, community }: LibrariesNamed,
@@ -105,14 +119,17 @@ export async function librariesIn(
 
 function cfgPath(module: string, cfg: string | undefined, from: string): string {
   const folder = dirname(module);
-  const next = 'Name the .cfg by --config, or put one of the module’s name beside it.';
+  const next = 'Specify the .cfg with --config, or put one with the module’s name beside it.';
   if (cfg === undefined) return requireFile(onlyCfg(module, folder), 'cfg', next);
   const stem = cfg.endsWith('.cfg') ? cfg : `${cfg}.cfg`;
   const near = [resolve(from, stem), resolve(folder, stem)].find((path) => existsSync(path));
   return requireFile(near ?? resolve(from, stem), 'cfg', next);
 }
 
-/** The cfg of the module's own name, or the only one whose name begins with it. */
+/**
+ * Returns the cfg with the module's name, or else the only one whose name starts with it,
+ * optionally after `MC`.
+ */
 function onlyCfg(module: string, folder: string): string {
   const stem = basename(module, '.tla');
   const own = join(folder, `${stem}.cfg`);
@@ -126,11 +143,12 @@ function onlyCfg(module: string, folder: string): string {
   throw new UsageError(
     'which-cfg',
     `${stem} has ${like.length} cfgs: ${like.sort().join(', ')}`,
-    'Name one by --config.',
+    'Choose one with --config.',
   );
 }
 
-// A file is judged by its name, size and first bytes, so a gigabyte of noise is refused as quickly as a typo.
+// Files are validated by name, size and first bytes only, so a huge invalid file is rejected
+// quickly.
 const cfgBytesMax = 1024 * 1024;
 const headBytes = 64 * 1024;
 
@@ -138,41 +156,42 @@ function checkModuleFile(path: string): void {
   const name = basename(path, '.tla');
   const next = 'Give the path of the root .tla file.';
   if (!/^\w*[A-Za-z]\w*$/.test(name)) {
-    const message = `${path} cannot be a module: names have letters, digits and _ alone`;
+    const message = `${path} cannot be a module: names may contain only letters, digits and _`;
     throw new UsageError('no-module', message, `Rename the module and its file. ${next}`);
   }
   const { size } = statSync(path);
   if (size === 0) throw new UsageError('no-module', `${path} is empty`, next);
   const head = readHead(path, headBytes);
-  refuseOtherForm(path, head, { isWideRead: false });
+  refuseOtherForm(path, head, { allowsUtf16: false });
   const isNoise = head.includes(0) || !/MODULE/.test(head.toString('latin1'));
   if (size > specBytesMax || isNoise) {
     const why = isNoise ? 'has no MODULE line' : `has ${size} bytes, more than any module`;
-    throw new UsageError('no-module', `${path} is no TLA+ module: it ${why}`, next);
+    throw new UsageError('no-module', `${path} is not a TLA+ module: it ${why}`, next);
   }
 }
 
 function checkCfgFile(path: string): void {
   const { size } = statSync(path);
-  const next = 'Name a .cfg of TLC by --config.';
-  // An empty one is right for a module without variables; of any other TLC says what is missing.
+  const next = 'Specify a TLC .cfg file with --config.';
+  // An empty cfg is valid for a module without variables. For other modules, TLC reports what is
+  // missing.
   const head = readHead(path, headBytes);
-  refuseOtherForm(path, head, { isWideRead: true });
-  // Half of the bytes of UTF-16 are zero.
+  refuseOtherForm(path, head, { allowsUtf16: true });
+  // Zero bytes indicate a binary file, except in UTF-16 text.
   if (size > cfgBytesMax || (head.includes(0) && !isWide(head))) {
-    throw new UsageError('no-cfg', `${path} is no cfg (${size} bytes)`, next);
+    throw new UsageError('no-cfg', `${path} is not a cfg file (${size} bytes)`, next);
   }
 }
 
-/** Some editors, and PowerShell, save text so. */
+/** Some editors and PowerShell save text as UTF-16. */
 const isWide = (head: Buffer): boolean => unreadForm(head) === 'utf-16';
 
-/** What the file may well be, in a form that TLC cannot read. */
-function refuseOtherForm(path: string, head: Buffer, o: { readonly isWideRead: boolean }): void {
+/** Rejects a file that may be valid, but is compressed or encoded in a way that TLC cannot read. */
+function refuseOtherForm(path: string, head: Buffer, o: { readonly allowsUtf16: boolean }): void {
   if (unreadForm(head) === 'gzip') {
-    throw new UsageError('packed', `${path} is packed by gzip`, 'Unpack it first: gunzip.');
+    throw new UsageError('packed', `${path} is compressed with gzip`, 'Unpack it first: gunzip.');
   }
-  if (isWide(head) && !o.isWideRead) {
+  if (isWide(head) && !o.allowsUtf16) {
     const next = 'Save it as UTF-8 in your editor.';
     throw new UsageError('utf-16', `${path} is saved as UTF-16, which TLC cannot read`, next);
   }
@@ -181,8 +200,8 @@ function refuseOtherForm(path: string, head: Buffer, o: { readonly isWideRead: b
 export type LibrariesNamed = Pick<Config, 'libraries' | 'community'>;
 
 /**
- * Loading a config loads the whole toolkit, which takes a third of a quick command's time. The result is
- * therefore cached for configs that are plain data.
+ * Reads the library settings of a config. Loading a config loads the whole toolkit, which takes a
+ * third of a quick command's time, so the result is cached for configs that are plain data.
  */
 export async function librariesNamed(path: string): Promise<LibrariesNamed> {
   const text = readFileSync(path, 'utf8');
@@ -208,7 +227,10 @@ const wholeConfig =
   /^\s*import\s*\{\s*defineConfig\s*\}\s*from\s*"bisim"\s*;?\s*export\s+default\s+defineConfig\(([^]*)\)\s*;?\s*$/;
 const plainPart = /""|\b\w+\s*:|\b(?:true|false|\d+)\b|[[\]{},:\s]/g;
 
-/** Nothing but `defineConfig` of literals: it says the same each time it is read. */
+/**
+ * Whether a config is only a `defineConfig` call with literals, so that it always evaluates to the
+ * same value.
+ */
 export function isPlainData(text: string): boolean {
   const bare = text.replace(commentOrString, (found) => {
     if (found.startsWith('/')) return ' ';

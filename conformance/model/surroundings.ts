@@ -1,7 +1,7 @@
 /**
- * What a result of code depends on beside the binding and the spec: the toolkit's own sources,
- * the lockfile, what is installed of it and how it is patched, and Node.
- * A change of any makes a cached result void.
+ * Hashes the inputs of a code check other than the binding and the spec: the toolkit's sources, the
+ * lockfile, the installed packages and their patches, and Node. A change to any of them invalidates
+ * cached results.
  */
 import { existsSync, readdirSync, readFileSync, type Stats, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -9,7 +9,10 @@ import { hashParts } from '../sources/contentHash.ts';
 import { hashRooms } from '../sources/toolkitRooms.ts';
 
 const lockfiles = ['package-lock.json', 'npm-shrinkwrap.json', 'yarn.lock', 'pnpm-lock.yaml'];
-/** Where npm, pnpm and yarn note what they installed: a lockfile may be ahead of that, or behind. */
+/**
+ * The files in which npm, pnpm and yarn record what they installed, which may differ from the
+ * lockfile.
+ */
 const installed = ['.package-lock.json', '.pnpm/lock.yaml', '.yarn-integrity', '.yarn-state.yml'];
 const patchFolders = ['patches', '.yarn/patches'];
 
@@ -24,7 +27,9 @@ export function surroundings(root: string): string {
   ]);
 }
 
-/** Name and content of each file in the lockfile's folder that tells what its packages are now. */
+/**
+ * Returns the name and contents of each installation record and patch under the lockfile's folder.
+ */
 function packageParts(folder: string): (string | Buffer)[] {
   const stat = (name: string): Stats | undefined =>
     statSync(join(folder, name), { throwIfNoEntry: false });
@@ -40,12 +45,15 @@ function packageParts(folder: string): (string | Buffer)[] {
     .flatMap((name) => [name, readFileSync(join(folder, name))]);
 }
 
-/** Of the part of the toolkit that turns TLC's output into results and graphs, and judges its claims. */
+/**
+ * Hashes the parts of the toolkit that turn TLC's output into results and graphs, and that check
+ * its verdicts.
+ */
 export function graphReader(): string {
   return hashRooms('tlc', 'spec', 'value', 'graph', 'model', 'check');
 }
 
-/** Without a lockfile nobody knows which packages a binding runs on. */
+/** Without a lockfile, the package versions that a binding runs on are unknown. */
 export function hasLockfile(root: string): boolean {
   return nearest(root, lockfiles) !== undefined;
 }

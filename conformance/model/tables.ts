@@ -1,6 +1,7 @@
 /**
- * The tables beside the specs: models.json (what each model must show) and mutants.json (the
- * seeded bugs and what kills them). Read strictly: a misspelt key is an error, not a default.
+ * Reads the manifests in a spec directory: models.json, which lists the models and their expected
+ * results, and mutants.json, which lists seeded bugs and the models that kill them. Parsing is
+ * strict, so a misspelt key is an error instead of falling back to a default.
  */
 import { readFileSync } from 'node:fs';
 import { z } from 'zod';
@@ -8,7 +9,7 @@ import { UsageError } from '../sources/usageError.ts';
 
 const expectation = z.strictObject({
   verdict: z.enum(['ok', 'violation']).default('ok'),
-  /** The property a model that must fail fails. */
+  /** The property that the model must violate, if a violation is expected. */
   property: z.string().optional(),
   distinct: z.number().int().nonnegative().optional(),
   generated: z.number().int().nonnegative().optional(),
@@ -17,7 +18,7 @@ const expectation = z.strictObject({
 
 const anyRow = z.strictObject({
   model: z.string().min(1),
-  /** The root module's name, where it is not the model's. */
+  /** The root module's name, if it differs from the model's. */
   module: z.string().min(1).optional(),
   cfg: z.string().endsWith('.cfg'),
   mode: z.preprocess(
@@ -25,14 +26,14 @@ const anyRow = z.strictObject({
     z.enum(['check', 'simulate', 'liveness', 'guided']),
   ),
   replay: z.boolean().default(false),
-  /** Are histories of tours over the graph checked for linearizability? */
+  /** Whether to check the histories of tours over the state graph for linearizability. */
   tours: z.boolean().default(false),
   /** For a running binding: the steps of its walks and of its overlapping calls, instead of a time budget. */
   steps: z.number().int().positive().optional(),
   tier: z.enum(['fast', 'long']).default('fast'),
   expect: expectation.default({ verdict: 'ok' }),
   about: z.string().default(''),
-  /** What the run took where the row was written; it orders the work. */
+  /** The measured duration of the model's check, which is used to schedule the work. */
   seconds: z.number().nonnegative().optional(),
   simulate: z
     .strictObject({
@@ -179,6 +180,6 @@ function read<T>(path: string, schema: z.ZodType<T>): T {
   throw new UsageError(
     'bad-table',
     `${path} is not as expected:\n${z.prettifyError(result.error)}`,
-    'Correct the rows named.',
+    'Correct the entries listed above.',
   );
 }

@@ -1,6 +1,6 @@
 /**
- * From whatever was thrown to what the user is told: what failed, what to do next, and the
- * kind that decides the exit code. Stack traces are kept for --debug alone.
+ * Converts a thrown value into an error report: what failed, what to do next, and the category that
+ * decides the exit code. The stack trace is shown only with --debug.
  */
 import { resolve, sep } from 'node:path';
 import { BindingError } from '../binding/binding.ts';
@@ -40,7 +40,7 @@ function exitOf(error: unknown): TaskError['exit'] {
   return nextOf(error) === undefined ? 'inconclusive' : 'usage';
 }
 
-// An empty graph is a check that checks nothing: it fails, whatever the reason.
+// A check of an empty graph would be vacuous, so it counts as a violation whatever the cause.
 function graphExit({ code }: GraphError): TaskError['exit'] {
   if (code === 'no-edges' || code === 'no-states' || code === 'no-initial') return 'violation';
   return code === 'cut-short' || code === 'wrong-count' ? 'environment' : 'usage';
@@ -49,7 +49,7 @@ function graphExit({ code }: GraphError): TaskError['exit'] {
 function codeOf(error: unknown): string {
   for (let at = error; at instanceof Error; at = at.cause) {
     const { code } = at as NodeJS.ErrnoException;
-    // What Node says of a folder to be made on a disk that is read-only.
+    // Node reports ENOENT when it cannot create a folder on a read-only file system.
     if (code === 'ENOENT' && (at as NodeJS.ErrnoException).syscall === 'mkdir') return 'EROFS';
     if (typeof code === 'string' && /^E[A-Z]+$/.test(code)) return code;
   }
@@ -63,13 +63,16 @@ function nextOf(error: unknown): string | undefined {
   if (machine.has(code)) {
     return isOfCache(error)
       ? 'Point BISIM_CACHE to a folder that can be written, and run again.'
-      : 'Make the file or folder named accessible, and run again.';
+      : 'Make that file or folder accessible, and run again.';
   }
   const { next } = error as { next?: unknown };
   return typeof next === 'string' ? next : undefined;
 }
 
-/** The cache, or a folder in which it was to be made: a container's user may have no home. */
+/**
+ * Whether the error is about the cache folder, its contents or an ancestor. In a container, the
+ * user may have no home directory.
+ */
 function isOfCache(error: unknown): boolean {
   const folder = resolve(cacheFolder(process.env));
   for (let at = error; at instanceof Error; at = at.cause) {
@@ -86,7 +89,9 @@ function withCauses(error: unknown): string {
   return stacks.join('\ncaused by ');
 }
 
-/** What failed and what to do next, where there is no room for an exit code or a stack. */
+/**
+ * Formats the message and the hint, for callers that cannot report an exit code or a stack trace.
+ */
 export function errorText(error: unknown): string {
   const { message, next } = taskError('', error);
   return next === undefined ? message : `${message}\n${next}`;

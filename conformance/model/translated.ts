@@ -1,6 +1,8 @@
 /**
- * A spec with its PlusCal algorithm translated afresh, beside copies of the modules it extends. What must
- * hold: the user's file changes only where they ask for that, and then whole or not at all.
+ * Translates a spec's PlusCal algorithm in a temporary folder, next to copies of the modules that
+ * it extends.
+ *
+ * Invariant: the user's files are modified only on request, and each is then replaced atomically.
  */
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
@@ -14,7 +16,7 @@ import { translate } from '../tlc/translate.ts';
 import type { SpecFiles } from './specFiles.ts';
 
 interface Translated {
-  /** The same spec under the same cfgs, in a folder of its own. */
+  /** The translated spec with each of its cfgs, in the temporary folder. */
   readonly files: readonly SpecFiles[];
   remove(): Promise<void>;
 }
@@ -22,11 +24,11 @@ interface Translated {
 interface TranslateOptions {
   readonly jar?: JarOptions;
   readonly signal?: AbortSignal;
-  /** The user's own file is to have the new translation too. */
+  /** Whether to also write the translation to the user's file. */
   readonly write: boolean;
 }
 
-/** `all`: one spec under each of its cfgs. */
+/** `all` lists the same spec once for each of its cfgs. */
 export async function translated(
   all: readonly [SpecFiles, ...SpecFiles[]],
   o: TranslateOptions,
@@ -60,12 +62,18 @@ export async function translated(
   }
 }
 
-/** Procedures and variables without a value begin as this constant, which the translator declares. */
+/**
+ * Whether the cfg fails to assign `defaultInitValue`. The translator declares that constant for
+ * procedures and uninitialized variables.
+ */
 function lacksDefault(cfg: string, translation: string): boolean {
   return /^CONSTANT defaultInitValue/m.test(translation) && !/\bdefaultInitValue\b/.test(cfg);
 }
 
-/** As the translator itself does; in a cfg of two bytes a character the line would be noise. */
+/**
+ * Appends the line to the cfg, as the translator itself does. A UTF-16 cfg is left alone, because
+ * the line would corrupt it.
+ */
 async function appendLine(path: string, line: string): Promise<void> {
   const text = await readFile(path);
   if (!text.includes(0)) await writeAtomically(path, `${text.toString('utf8').trimEnd()}\n${line}`);

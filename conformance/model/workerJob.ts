@@ -1,6 +1,8 @@
 /**
- * The side of a worker thread: takes jobs from a `WorkerPool` and answers them. What must hold: what a
- * job throws crosses as data that says what the error was, since its class is not copied.
+ * The worker's side of a `WorkerPool`: it runs jobs and sends back their results.
+ *
+ * Invariant: an error thrown by a job is sent as data that identifies its kind, because structured
+ * cloning does not preserve its class.
  */
 import { receiveMessageOnPort, type MessagePort } from 'node:worker_threads';
 import { UsageError } from '../sources/usageError.ts';
@@ -8,7 +10,7 @@ import { EnvironmentError, type EnvironmentErrorCode } from '../tlc/environmentE
 import type { TaskError } from './runContext.ts';
 import { taskError } from './taskError.ts';
 
-/** A job, and where its worker tells of it and hears that it is to end. */
+/** A job, and the port on which its worker sends messages and receives a request to cancel. */
 export interface SentJob<Job> {
   readonly job: Job;
   readonly port: MessagePort;
@@ -17,17 +19,19 @@ export interface SentJob<Job> {
 export type Reply<Answer> = { readonly answer: Answer } | { readonly error: SentError };
 
 export interface SentError extends TaskError {
-  /** Which error of the user's or of the machine it is. */
+  /** The code of a `UsageError` or an `EnvironmentError`. */
   readonly code?: string;
 }
 
 export interface JobTools<Told> {
-  /** Aborted when the job is to end by itself. */
+  /** Aborted when the caller asks the job to stop. */
   readonly signal: AbortSignal;
   readonly tell: (told: Told) => void;
 }
 
-/** What a worker's module exports as `run`. `what` names the work in errors. */
+/**
+ * Creates the function that a worker's module exports as `run`. `what` names the work in errors.
+ */
 export function answering<Job, Answer, Told = never>(
   what: string,
   work: (job: Job, tools: JobTools<Told>) => Promise<Answer>,
@@ -49,7 +53,7 @@ export function answering<Job, Answer, Told = never>(
   };
 }
 
-/** What a worker could not do, as the error it would have been in this thread. */
+/** Recreates a worker's error as an instance of the class that it would have had in this thread. */
 export function thrownAgain({ exit, what, message, next = '', code, stack }: SentError): Error {
   const error =
     exit === 'usage'

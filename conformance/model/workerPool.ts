@@ -1,6 +1,9 @@
 /**
- * Worker threads that take jobs, one at a time each. What must hold: a job is told to end, or its thread
- * is ended with it, and either way whoever waits for it hears so; a closed pool leaves no thread.
+ * A pool of worker threads, each of which runs one job at a time.
+ *
+ * Invariants:
+ * - A job can be asked to stop, or its thread can be terminated. In both cases its promise settles.
+ * - A closed pool leaves no thread running.
  */
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -10,41 +13,47 @@ import { preferBundle } from '../sources/bundle.ts';
 import { thrownAgain, type Reply, type SentJob } from './workerJob.ts';
 
 export interface WorkerPoolOptions {
-  /** The built module of a worker; it exports `run`, made by `answering`. */
+  /** The path of the worker's built module, which must export a `run` created by `answering`. */
   readonly path: string;
   readonly threads: number;
-  /** What each worker finds in `workerData`. */
+  /** The value passed to each worker as `workerData`. */
   readonly setup?: unknown;
   readonly memoryMb?: number;
 }
 
-export interface JobOptions<Told> {
-  readonly onTold?: (told: Told) => void;
-  /** The job is told to end by itself. */
+export interface JobOptions<Message> {
+  readonly onTold?: (told: Message) => void;
+  /** Asks the job to stop cooperatively. */
   readonly ending?: AbortSignal;
-  /** The thread is ended with the job. */
+  /** Terminates the job's thread. */
   readonly stop?: AbortSignal;
 }
 
-/** The thread is gone, by what ran in it or by `stop`, and there is no answer. */
+/** The thread exited without a result, because it crashed or was terminated through `stop`. */
 export class ThreadEnded extends Error {
   override readonly name = 'ThreadEnded';
 }
 
-/** The module of a worker beside `of`; undefined where it is not built: Node 20 loads no other. */
+/**
+ * Resolves a worker's module relative to the URL `of`. Returns undefined if it is not built,
+ * because Node 20 can only load built code in a worker.
+ */
 export function builtWorker(name: string, of: string): string | undefined {
   const path = fileURLToPath(preferBundle(new URL(name, of)));
   return existsSync(path) ? path : undefined;
 }
 
-/** The same, where nothing but a thread will do: the toolkit's sources take what was built of them. */
+/**
+ * Like `builtWorker`, for callers that cannot work without a thread. When the toolkit runs from its
+ * sources, this falls back to the module in `dist`.
+ */
 export function workerOf(name: string, of: string): string {
   const room = of.lastIndexOf('/conformance/');
   const built = `${of.slice(0, room)}/dist${of.slice(room)}`;
   return builtWorker(name, of) ?? fileURLToPath(new URL(name, built));
 }
 
-export class WorkerPool<Job, Answer, Told = never> {
+export class WorkerPool<Job, Answer, Message = never> {
   readonly #piscina: Piscina;
 
   constructor({ path, threads, setup, memoryMb }: WorkerPoolOptions) {
@@ -60,16 +69,16 @@ export class WorkerPool<Job, Answer, Told = never> {
     });
   }
 
-  async run(job: Job, { onTold, ending, stop }: JobOptions<Told> = {}): Promise<Answer> {
+  async run(job: Job, { onTold, ending, stop }: JobOptions<Message> = {}): Promise<Answer> {
     const { port1, port2 } = new MessageChannel();
-    const tell = (told: unknown): void => onTold?.(told as Told);
+    const tell = (told: unknown): void => onTold?.(told as Message);
     const end = (): void => port1.postMessage('end');
     port1.on('message', tell);
     if (ending?.aborted === true) end();
     ending?.addEventListener('abort', end, { once: true });
     try {
       const reply = await this.#reply({ job, port: port2 }, stop);
-      // What was told before the answer may still be on its way.
+      // Deliver the messages that were sent before the result but are still queued.
       for (let left = receiveMessageOnPort(port1); left; left = receiveMessageOnPort(port1)) {
         tell(left.message);
       }

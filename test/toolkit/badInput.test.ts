@@ -165,7 +165,7 @@ describe('a spec in a form that TLC cannot read', () => {
   const wide = (text: string): Buffer => Buffer.from(`\ufeff${text}`, 'utf16le');
   it.each([
     ['saved as UTF-16', wide],
-    ['packed by gzip', gzipSync],
+    ['compressed with gzip', gzipSync],
   ])('is told to be %s', async (says, save) => {
     const text = readFileSync(join(toy.root, 'specs/Register.tla'), 'utf8');
     writeFileSync(join(toy.root, 'bad/Other.tla'), save(text));

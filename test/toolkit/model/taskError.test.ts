@@ -20,8 +20,8 @@ const refused = (path: string): Error =>
 it.each([
   ['home/.cache', 'Point BISIM_CACHE'],
   ['home/.cache/bisim/results/a', 'Point BISIM_CACHE'],
-  ['home/.cache/bisimilar', 'Make the file'],
-  ['specs', 'Make the file'],
+  ['home/.cache/bisimilar', 'Make that file'],
+  ['specs', 'Make that file'],
 ])('%s cannot be written: %s', (path, next) => {
   const told = taskError('check', new Error('no', { cause: refused(join(folder, path)) }));
   expect(told).toMatchObject({ exit: 'environment', next: expect.stringContaining(next) });
