@@ -1,5 +1,5 @@
-// Finds the conjunct of its action that a step of the code breaks. This never changes a verdict, and
-// never blames the code for a variable that its view hides.
+// Finds the conjunct of a spec action that a step of the code violates. This never changes a
+// verdict, and never blames the code for a variable that its view hides.
 
 import { exactly, isSame } from '../engine/filters.ts';
 import type { ModelSource } from '../engine/loadProgram.ts';
@@ -17,7 +17,10 @@ import { ValueError } from '../value/valueError.ts';
 
 type Failed = Pick<FailureReport, 'kind' | 'action' | 'args' | 'state' | 'after'>;
 
-/** Undefined if the engine cannot tell, or if the failure is not about a step. */
+/**
+ * Returns undefined if the engine cannot determine the conjunct, or if the failure is not about a
+ * step.
+ */
 export async function brokenGuard(
   { kind, action, args = [], state, after = {} }: Failed,
   source: ModelSource,
@@ -37,7 +40,7 @@ export async function brokenGuard(
     const filters = args.map(({ name, value }) => [name, exactly(parseValue(value))] as const);
     const call = { action, args: new Map(filters) };
     const [allowed] = system.successors(now, call);
-    // Code that throws where it should have declined has passed the guard too.
+    // Code that throws when it should have declined has also got past the guard.
     if (allowed === undefined)
       return kind === 'missing'
         ? undefined

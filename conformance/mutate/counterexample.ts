@@ -1,4 +1,4 @@
-/** The counterexample of a spec mutant, with the action and arguments of each step. */
+/** Finds the counterexample of a spec mutant, with the action and arguments of each step. */
 import type { ModelBehaviour } from '../binding/harness.ts';
 import type { TlcAsked } from '../check/divergence.ts';
 import { namedTrace } from '../check/explain.ts';
@@ -18,7 +18,7 @@ import { checkWithTlc, engineViolation, type EngineMutant } from './judge/spec.t
 export interface CounterexampleSearch {
   /** The mutated model, with the one property that it must violate. */
   readonly mutated: TlcAsked;
-  /** What a binding calls the actions. */
+  /** The action names that the binding uses. */
   readonly bound: readonly string[];
   readonly engine: EngineMutant | undefined;
   /** The engine's violation, if it has searched already. */
@@ -27,7 +27,9 @@ export interface CounterexampleSearch {
 
 type Steps = Omit<ModelBehaviour<string>, 'constants'>;
 
-/** Undefined if the mutant survives. Of a liveness violation, the loop is taken once. */
+/**
+ * Returns undefined if the mutant survives. For a liveness violation, the loop is included once.
+ */
 export async function counterexampleOf(
   search: CounterexampleSearch,
 ): Promise<ModelBehaviour<string> | undefined> {

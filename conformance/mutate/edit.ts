@@ -1,28 +1,32 @@
 /**
- * The changes that make a mutant. A generated mutant is an edit, which comes from a syntax tree and
- * names offsets. A mutant of mutants.json is a patch, which names a text to search for.
+ * The source changes that define a mutant. A generated mutant is an edit, which comes from a syntax
+ * tree and is located by offsets. A mutant in mutants.json is a patch, which is located by a text
+ * to search for.
  */
 import { dirname, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { UsageError } from '../sources/usageError.ts';
 
 export interface Edit {
-  /** What kind of change, as `--only` names it. */
+  /** The mutation operator, as named by `--only`. */
   readonly operator: string;
   /** Absolute path. */
   readonly file: string;
   readonly start: number;
   readonly end: number;
   readonly replacement: string;
-  /** The action or function that contains it. */
+  /** The action or function that contains the edit. */
   readonly inside: string;
-  /** An edit of the same place that fails as soon as it is evaluated. */
+  /**
+   * An edit at the same location that fails when it is evaluated. It reveals whether a check
+   * reaches that location.
+   */
   readonly probe: { readonly start: number; readonly end: number; readonly replacement: string };
 }
 
 export interface Mutant extends Edit {
   readonly kind: 'spec' | 'code';
-  /** `operator@file:line`, with a number where several share it. */
+  /** `operator@file:line`, followed by a number if several mutants would share that id. */
   readonly id: string;
   readonly line: number;
 }
@@ -33,7 +37,7 @@ export function applyEdit(text: string, { start, end, replacement }: Piece): str
   return text.slice(0, start) + replacement + text.slice(end);
 }
 
-/** The whole text of a mutant's file, and of its probe. */
+/** The full text of a file with the mutation applied, and with the probe applied. */
 export interface MutatedFile {
   readonly file: string;
   readonly mutated: string;
@@ -67,8 +71,8 @@ export function applyPatch(text: string, patch: Patch): string {
   if (count !== 1) {
     throw new UsageError(
       'patch-does-not-apply',
-      `${patch.id} (${patch.file}): find stands ${count} times in the file, not once`,
-      'Correct find in mutants.json so that it names one place of the source as it is now.',
+      `${patch.id} (${patch.file}): find occurs ${count} times in the file, not once`,
+      'Correct find in mutants.json so that it matches exactly one place in the current source.',
     );
   }
   if (patch.find === patch.replace) {
@@ -81,7 +85,7 @@ export function applyPatch(text: string, patch: Patch): string {
   return text.replace(patch.find, () => patch.replace);
 }
 
-/** The lines that an edit changes, as a diff has them. */
+/** Returns the lines that an edit touches, before and after the edit. */
 export function diffOf(text: string, edit: Piece): { before: string; after: string } {
   const from = text.lastIndexOf('\n', edit.start - 1) + 1;
   const newline = text.indexOf('\n', edit.end);
@@ -93,7 +97,9 @@ export function diffOf(text: string, edit: Piece): { before: string; after: stri
   };
 }
 
-/** Numbers edits in the order of their places, and drops those that change nothing or repeat. */
+/**
+ * Sorts edits by location and assigns their ids. Drops duplicates and edits that change nothing.
+ */
 export function mutantsOf(
   kind: Mutant['kind'],
   edits: readonly Edit[],
@@ -119,7 +125,10 @@ export function mutantsOf(
 
 const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
 
-/** A sample of `max` items in their original order, which is the same for the same seed. */
+/**
+ * Returns a random sample of `max` items in their original order. The same seed gives the same
+ * sample.
+ */
 export function sampled<T>(all: readonly T[], max: number, seed: number): readonly T[] {
   if (all.length <= max) return all;
   let state = seed >>> 0 || 1;

@@ -1,10 +1,13 @@
-/** Calls `replay` for a mutant, which one failure kills. */
+/** Replays a model against a mutant and stops at the first failure, which is enough to kill it. */
 import type { Failure } from '../replay/failure.ts';
 import { replay, type ReplayRequest, type ReplayTarget } from '../replay/replay.ts';
 import { replaySettings, type ReplaySettings } from '../replay/shards/shard.ts';
 
 export interface OnCode extends Omit<ReplayRequest, 'settings'> {
-  /** Default: shorter walks than in a replay, because every surviving mutant pays for them. */
+  /**
+   * Default: shorter walks than in a normal replay, because every surviving mutant runs them in
+   * full.
+   */
   readonly settings?: ReplaySettings;
 }
 
@@ -14,7 +17,7 @@ interface Found {
   readonly first: Failure | undefined;
   /** Why a replay of pure code stopped early. */
   readonly unfinished: string | undefined;
-  /** The pairs of a model state and a code state that were explored; 0 for running code. */
+  /** The number of (model state, code state) pairs explored; 0 for running code. */
   readonly pairs: number;
   readonly warnings: readonly string[];
 }

@@ -82,7 +82,7 @@ function visit(r: Reading, node: SyntaxNode, inside: string): void {
   r.ts.forEachChild(node, (each) => visit(r, each, name));
 }
 
-/** An assertion guards against callers' mistakes: the model makes none. */
+/** Assertions guard against callers' mistakes, which the model never makes. */
 function isAssertion(r: Reading, node: SyntaxNode): boolean {
   const call = node.kind === r.ts.SyntaxKind['ExpressionStatement'] && part(node, 'expression');
   const callee = call && part(call, 'expression');
@@ -151,7 +151,10 @@ function add(
   r.edits.push({ operator, file, inside, ...piece, probe: { start, end, replacement: probe } });
 }
 
-/** The mutant of an equality is its negation. */
+/**
+ * Negates a condition. An equality is skipped, because its comparison mutant is already its
+ * negation.
+ */
 function condition(r: Reading, test: SyntaxNode | undefined, inside: string): void {
   const token = test && part(test, 'operatorToken');
   if (token && /^[=!]==?$/.test(textOf(r, token))) return;
@@ -177,7 +180,7 @@ function binary(r: Reading, node: SyntaxNode, inside: string): void {
   r.edits.push({ operator, file, inside, start, end, replacement: to, probe: whole });
 }
 
-/** A bare name with a number is a key of an object, not a value. */
+/** Mutates a number, unless it is a property name rather than a value. */
 function numeral(r: Reading, node: SyntaxNode, inside: string): void {
   if (node.parent && part(node.parent, 'name') === node) return;
   const value = Number(textOf(r, node));
@@ -194,7 +197,7 @@ function arrow(r: Reading, node: SyntaxNode, inside: string): void {
   if (body && body.kind !== r.ts.SyntaxKind['Block']) returned(r, body, inside);
 }
 
-/** Without the property, the value from the preceding spread is retained. */
+/** Drops each property that follows a spread, so that the value from the spread is retained. */
 function objectLiteral(r: Reading, node: SyntaxNode, inside: string): void {
   const kinds = r.ts.SyntaxKind;
   const properties = node['properties'] as readonly SyntaxNode[];
@@ -245,7 +248,7 @@ export async function makeMutants(bound: BoundModel, o: MakeOptions): Promise<Ma
   const what = o.only.length > 0 ? ` that --only ${o.only.join(', ')} names` : '';
   throw new UsageError(
     'no-mutants',
-    `nothing to mutate${what}: a score of nothing would say nothing`,
+    `nothing to mutate${what}, so there is no score to report`,
     'Leave out --only, or bind actions whose code the binding imports.',
   );
 }
@@ -285,7 +288,10 @@ async function editsOfSpec(
   return specEdits(syntax, sources, behaviourSpec(syntax, () => '', cfg).next);
 }
 
-/** The code that the binding imports; neither the binding itself, nor the toolkit, nor generated files. */
+/**
+ * Mutates the code that the binding imports, except the binding itself, the toolkit, packages and
+ * generated files.
+ */
 function editsOfCode({ closure, path, files }: BoundModel, texts: Map<string, string>): Edit[] {
   const ts = typescriptOf(files.root);
   const own = closure.files.filter(

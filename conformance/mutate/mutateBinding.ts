@@ -1,9 +1,10 @@
 /**
- * Mutation testing of one binding: generates mutants of its spec and code, and judges them in parallel.
+ * Mutation testing of one binding: generates mutants of its spec and code, and judges them in
+ * parallel.
  *
  * Invariants:
- * - Nothing is mutated unless the unchanged code conforms to the unchanged model.
- * - An interrupted run claims no score for mutants that it did not judge.
+ * - No mutant is judged unless the unchanged code conforms to the unchanged model.
+ * - The score of an interrupted run excludes the mutants that it did not judge.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -55,9 +56,16 @@ interface MutateOptions {
 const cacheFormat = 'mutate-6';
 /** The time limit for checking the unchanged model, and for replaying it on the unchanged code. */
 const baselineTimeoutMs = defaultLimits.timeoutMs;
-/** The limit for one call of the unchanged code also covers the start of its thread. */
+/**
+ * The minimum time limit for one call of the unchanged code, which must also cover starting its
+ * thread.
+ */
 const callMsMin = 10_000;
-/** A mutant's state is unbounded if it reaches more than `factor * pairs + spare` pairs. */
+/**
+ * A mutant's state counts as unbounded if replay explores more than `pairsFactor * pairs +
+ * pairsSpare` pairs of a model state and a code state, where `pairs` is the count for the unchanged
+ * code.
+ */
 const pairsFactor = 20;
 const pairsSpare = 2_000;
 
@@ -93,7 +101,7 @@ async function mutateIn(
   const started = performance.now();
   const { binding, files } = bound;
   const { max = Infinity, signal, seed, jar, memoryMb, timeoutMs, onWarning } = given;
-  // Mutants that are judged at the same time share the subjects that a running binding allows.
+  // Mutants that are judged concurrently share the instances that a running binding allows.
   const { hasImmutableStates, instancesMax: subjects = given.parallel } = capabilitiesOf(binding);
   const options = { ...given, parallel: Math.min(given.parallel, subjects) };
   const { mutants: possible, texts } = await makeMutants(bound, options);
@@ -275,7 +283,7 @@ async function rowOf(
     bound.closure.opaque === undefined && hasLockfile(root)
       ? hashParts([cacheFormat, asked, model.key, bound.hash, environment])
       : undefined;
-  // A kill by a limit may be due to a busy machine.
+  // A kill by a resource limit is not cached, because it may be due to a busy machine.
   const isReusable = ({ by }: GeneratedVerdict): boolean =>
     by !== 'limit' && !signal.aborted && isUnchanged(projectRoot(dirname(bound.path)), bound);
   try {

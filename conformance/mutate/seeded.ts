@@ -1,5 +1,5 @@
 /**
- * Runs the mutants of mutants.json through the judge, caches their kills and reports them.
+ * Judges the mutants listed in mutants.json, caches their kills and reports them.
  *
  * Invariant: a mutant is killed only by the property that it names. A limit, a crash or a patch
  * that no longer applies is an error.
@@ -47,7 +47,7 @@ export interface SeededResults {
   readonly errors: readonly TaskError[];
 }
 
-/** `model` is the model or proof that must kill it. */
+/** `model` is the model or proof that must kill the mutant. */
 interface NamedMutant {
   readonly row: MutantRow;
   readonly model: { readonly name: string };
@@ -60,7 +60,10 @@ function mutantReport(
   return { id, title, file, model: model.name, property, cached: false, seconds: 0, ...judged };
 }
 
-/** Judges the mutants in turn. One that cannot be run fails the suite, and the others continue. */
+/**
+ * Judges the mutants in sequence. A mutant that cannot be run fails the suite, but the others still
+ * run.
+ */
 export async function judgeEach<M extends NamedMutant>(
   mutants: readonly M[],
   { signal, detail }: TaskTools,
@@ -89,12 +92,14 @@ export function patchedFile(row: Patch, root: string): { file: string; mutated: 
   return { file, mutated: applyPatch(readFileSync(file, 'utf8'), row) };
 }
 
-/** The killing model with the patch applied, checking the named property alone. */
+/**
+ * The model that must kill the mutant, with the patch applied and only the named property enabled.
+ */
 function mutatedModel({ row, model }: Mutant, { context, tools }: SeededRun): TlcAsked {
   if (!model.closure.files.includes(resolve(context.root, row.file))) {
     throw new UsageError(
       'not-part-of-model',
-      `${row.id}: ${row.file} is no part of ${basename(model.module)}`,
+      `${row.id}: ${row.file} is not part of ${basename(model.module)}`,
       'Name a model that extends the mutated module.',
     );
   }
@@ -105,7 +110,7 @@ function mutatedModel({ row, model }: Mutant, { context, tools }: SeededRun): Tl
     modules: asModule(file, mutated),
     libraryPaths: [...context.libraries],
     ...context.limits,
-    // A mutant is killed within seconds.
+    // Configure TLC for a short run, since a mutant is usually killed within seconds.
     tiny: true,
     signal: tools.signal,
     ...(context.tlc && { jar: { jar: context.tlc.jar } }),
@@ -144,15 +149,19 @@ function specEntry({ row, model }: Mutant, { context, cache }: SeededRun, ...kin
 const sampleSize = 10;
 
 /**
- * The sample changes with the mutant's model, because a project's seed rarely does. It does not
- * change with other models, which would invalidate this one's cached verdicts.
+ * Whether TLC must confirm this mutant's kill. The sample depends on the hash of the mutant's
+ * model, because a project's seed rarely changes. It does not depend on other models, whose edits
+ * would otherwise invalidate this model's cached verdicts.
  */
 export function isSampled({ row, model }: Mutant, seed: number): boolean {
   const hash = hashParts(['by TLC too', String(seed), model.hash, row.id, row.file]);
   return Number.parseInt(hash.slice(0, 8), 16) % sampleSize === 0;
 }
 
-/** Returns each mutant as the engine reads it. SANY reads those with the same root module together. */
+/**
+ * Returns a function that prepares a mutant for the engine. Mutants with the same root module are
+ * parsed by SANY in one batch.
+ */
 function engineMutants(
   mutants: readonly Mutant[],
   run: SeededRun,
@@ -221,7 +230,8 @@ function variantOf({ row, model }: Mutant, { context }: SeededRun): Variant {
     if (model.closure.files.includes(file))
       return { file, before: readFileSync(file, 'utf8'), after };
   } catch {
-    // A patch that does not apply is reported as an error of its own mutant, not of all.
+    // A patch that does not apply is reported later for its own mutant, and must not fail the
+    // batch.
   }
   const text = readFileSync(model.module, 'utf8');
   return { file: model.module, before: text, after: text };
@@ -254,11 +264,14 @@ async function cachedCounterexample(
 /** Workers are reused from model to model, so that each file is transpiled once. Idle ones let the process exit. */
 const idleJudges = new Map<number, CodeJudge[]>();
 
-/** All `mutants` must name `model`, which has a binding and has passed. */
+/** All `mutants` must be killed by `model`, which must have a binding and have passed its check. */
 export async function judgeCodeMutants(
   mutants: readonly Mutant[],
   run: SeededRun & { readonly model: Model; readonly explored: Exploration },
-  /** Naming the conjunct that a mutant breaks costs a compilation of the spec. */
+  /**
+   * Whether to report the conjunct that each mutant violates, which costs a compilation of the
+   * spec.
+   */
   namesConjuncts: boolean,
 ): Promise<SeededResults> {
   const { model, context, tools, cache, explored } = run;
@@ -336,7 +349,9 @@ async function withConjunct(
   return { verdict: 'killed', reason: `${reason}: ${breachText(breaks)}`, breaks };
 }
 
-/** Judges the proof of a mutated spec. A refused translation, a crash or a limit is no kill. */
+/**
+ * Judges the proof of a mutated spec. An unsupported translation, a crash or a limit is not a kill.
+ */
 export function proofVerdict(report: ProofReport, property: string): SeededVerdict {
   const [failed] = failedObligations(report);
   const [problem] = report.problems;

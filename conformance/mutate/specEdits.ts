@@ -1,7 +1,10 @@
 /**
- * Mutants of a spec: what can be changed in the actions of Next and in the operators they are made
- * of, by SANY's tree and its places. What must hold: only text that SANY names is touched, and every
- * edit changes what the piece says.
+ * Generates the mutants of a spec: edits to the actions of Next and to the operators that they use,
+ * located through SANY's syntax tree.
+ *
+ * Invariants:
+ * - An edit touches only text that SANY has located.
+ * - Every edit changes the meaning of its expression.
  */
 import { boundsOf } from '../types/expressionType.ts';
 import { levelOf, spanOf, type Definition, type SpecSyntax } from '../spec/syntax.ts';
@@ -34,7 +37,10 @@ export class SourceText {
     }
   }
 
-  /** Of a place that SANY names; undefined where there is none, or a tab makes columns unsure. */
+  /**
+   * Returns the offsets of a SANY node, or undefined if it has no location or a tab makes its
+   * columns ambiguous.
+   */
   range(element: XmlElement): { start: number; end: number } | undefined {
     const { line, column, endLine, endColumn } = spanOf(element);
     const [first, last] = [this.#starts[line - 1], this.#starts[endLine - 1]];
@@ -50,7 +56,10 @@ interface Walk {
   readonly sources: ReadonlyMap<string, SourceText>;
   readonly edits: Edit[];
   readonly seen: Set<string>;
-  /** Junctions of three parts or more without parentheses: TLA+ allows one symbol among them. */
+  /**
+   * Conjunctions and disjunctions of three or more operands without parentheses. TLA+ does not
+   * allow mixing the two operators in such a chain, so they are not swapped.
+   */
   readonly chained: Set<XmlElement>;
 }
 
@@ -59,7 +68,7 @@ interface Place {
   readonly inside: string;
 }
 
-/** In an expression of TLC's that must not be evaluated: it fails there, in any module. */
+/** An expression that makes TLC fail if it is evaluated. It is valid in any module. */
 const failing = '(CHOOSE bisimProbe \\in {} : TRUE)';
 
 export function specEdits(
@@ -68,7 +77,7 @@ export function specEdits(
   next: Definition,
 ): Edit[] {
   const walk: Walk = { syntax, sources, edits: [], seen: new Set(), chained: new Set() };
-  // Next itself only names actions.
+  // Next itself only lists actions, so it is not mutated.
   if (next.body) visitCalls(walk, next.body);
   return walk.edits;
 }
@@ -81,7 +90,7 @@ function definition(walk: Walk, operator: Definition): void {
   expression(walk, operator.body, { source, inside: operator.name });
 }
 
-/** Follows names out of an expression that is itself left alone. */
+/** Visits the definitions that an expression refers to, without mutating the expression itself. */
 function visitCalls(walk: Walk, element: XmlElement): void {
   if (element.name === 'OpApplNode') {
     const operator = walk.syntax.operator(element);
@@ -93,7 +102,9 @@ function visitCalls(walk: Walk, element: XmlElement): void {
   for (const each of bodiesOf(walk.syntax, element)) visitCalls(walk, each);
 }
 
-/** The body of a LET; its definitions are reached by name. */
+/**
+ * Returns the body of a LET or a label. The definitions of a LET are visited where they are used.
+ */
 function bodiesOf(_syntax: SpecSyntax, element: XmlElement): readonly XmlElement[] {
   const isBlock = element.name === 'LetInNode' || element.name === 'LabelNode';
   return isBlock ? (child(element, 'body')?.children ?? []) : [];
@@ -120,7 +131,9 @@ function expression(walk: Walk, element: XmlElement, place: Place): void {
   for (const each of operands) expression(walk, each, place);
 }
 
-/** A field or a path is no expression; the guard of a CASE is. */
+/**
+ * Visits a pair. Its key is skipped if it is a field name, but not if it is the guard of a CASE.
+ */
 function pair(walk: Walk, [key, value]: readonly XmlElement[], place: Place): void {
   if (key && key.name !== 'StringNode') expression(walk, key, place);
   if (value) expression(walk, value, place);
@@ -166,7 +179,7 @@ function mutate(walk: Walk, element: XmlElement, { name, kind }: Definition, pla
 const isPrimed = (syntax: SpecSyntax, element: XmlElement | undefined): boolean =>
   element !== undefined && syntax.operator(element)?.name === "'";
 
-/** `v' = e`, and not a comparison. */
+/** Whether an equality is an assignment `v' = e` rather than a comparison. */
 function isUpdate(syntax: SpecSyntax, element: XmlElement): boolean {
   return isPrimed(syntax, syntax.operands(element)[0]);
 }
@@ -183,7 +196,10 @@ function add(
   edits.push({ operator, file: source.path, inside, ...piece, probe: probe ?? failingHere });
 }
 
-/** Their own mutant is their negation. */
+/**
+ * These operators need no `negate-guard` mutant, because their own mutant is already their
+ * negation.
+ */
 const oppositeKnown = new Set(['=', '/=', '\\in', '\\notin']);
 
 function conjuncts(walk: Walk, element: XmlElement, place: Place): void {
@@ -203,7 +219,10 @@ function conjuncts(walk: Walk, element: XmlElement, place: Place): void {
   }
 }
 
-/** Columns matter in TLA+: what stood below a junction's first bullet must go on doing so. */
+/**
+ * Indents continuation lines. Columns matter in TLA+, so the bullets of a junction list must stay
+ * aligned.
+ */
 function shifted(text: string, by: number): string {
   return text.replaceAll('\n', `\n${' '.repeat(by)}`);
 }
@@ -236,7 +255,7 @@ function junction(
   if (!chained.has(element)) between(walk, element, place, 'junction', symbol, replacement);
 }
 
-/** Replaces the symbol that stands between two operands. */
+/** Replaces the infix operator between two operands. */
 function between(
   walk: Walk,
   element: XmlElement,
@@ -282,7 +301,8 @@ function swapArguments(walk: Walk, element: XmlElement, place: Place): void {
       text.slice(a.end, b.start),
       text.slice(b.start, b.end),
     ];
-    // Names alone: other expressions seldom are of one kind, and then fail at once.
+    // Swap only plain names. Other expressions rarely have the same type, so their mutants would
+    // fail trivially.
     if (!/^\w+$/.test(left) || !/^\w+$/.test(right) || !/^\s*,\s*$/.test(gap)) continue;
     const piece = { start: a.start, end: b.end, replacement: right + gap + left };
     add(walk, place, 'swap-arguments', piece, { ...whole, replacement: failing });

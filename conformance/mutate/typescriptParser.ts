@@ -1,6 +1,6 @@
 /**
- * The TypeScript compiler of the user's project, as far as mutation needs it: the toolkit does not
- * bring its own.
+ * Loads the TypeScript parser from the user's project, because the toolkit does not ship one. The
+ * types here cover only the part of its API that mutation needs.
  */
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
@@ -22,7 +22,7 @@ export interface TypescriptParser {
   forEachChild(node: SyntaxNode, visit: (child: SyntaxNode) => void): void;
 }
 
-/** TypeScript 7 has no parser to be called; the second is the 6 that is installed beside it. */
+/** TypeScript 7 has no parser API. The second package is TypeScript 6, installed alongside it. */
 const parserPackages = ['typescript', '@typescript/typescript6'] as const;
 
 export function typescriptOf(root: string): TypescriptParser {
@@ -39,11 +39,11 @@ export function typescriptOf(root: string): TypescriptParser {
       continue;
     }
   }
-  const has = seen.length === 0 ? 'none' : `only ${seen.join(', ')}, which has no parser to call`;
+  const has = seen.length === 0 ? 'none' : `only ${seen.join(', ')}, which has no parser API`;
   const install = seen.length === 0 ? 'typescript@6' : '@typescript/typescript6';
   throw new UsageError(
     'no-typescript',
-    `code mutants are made by the project's own TypeScript, and ${root} has ${has}`,
-    `npm install --save-dev ${install}, or mutate the spec alone by --spec.`,
+    `code mutants need the project's own TypeScript, but ${root} has ${has}`,
+    `npm install --save-dev ${install}, or mutate only the spec with --spec.`,
   );
 }

@@ -190,7 +190,7 @@ function mutantProblems(
   const text = files.get(mutant.file);
   if (text === undefined) return [...problems, 'the file does not exist'];
   const count = text.split(mutant.find).length - 1;
-  if (count !== 1) problems.push(`its find stands ${count} times in the file, not once`);
+  if (count !== 1) problems.push(`its find occurs ${count} times in the file, not once`);
   if (mutant.find === mutant.replace) problems.push('changes nothing');
   return problems;
 }

@@ -204,12 +204,12 @@ const failing: [string, Record<string, string | object>, RegExp][] = [
   [
     'a patch on the spec no longer applies',
     { 'specs/mutants.json': [{ ...toyFiles['specs/mutants.json'][0], find: 'no such text' }] },
-    /mutant T1[^]*find stands 0 times/,
+    /mutant T1[^]*find occurs 0 times/,
   ],
   [
     'a patch on the code applies twice',
     { 'specs/mutants.json': [{ ...toyFiles['specs/mutants.json'][1], find: 's.call[c]' }] },
-    /mutant T1[^]*find stands 3 times/,
+    /mutant T1[^]*find occurs 3 times/,
   ],
   [
     'the mutant breaks another property than the one named',
