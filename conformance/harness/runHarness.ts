@@ -2,7 +2,7 @@
  * Runs a harness on tours of its models, on the counterexamples of its spec mutants and on its own
  * seeds, and decides its verdict.
  *
- * Results are never cached: a whole system reads files that no import names.
+ * Results are never cached, because a whole system reads files that its imports do not reveal.
  */
 import type { HarnessRun, ModelBehaviour } from '../binding/harness.ts';
 import { explore } from '../check/modelGraph.ts';
@@ -19,9 +19,9 @@ import type { HarnessDescription, HarnessJob, HarnessSetup } from './worker.ts';
 export interface HarnessRequest {
   readonly harness: DeclaredHarness;
   readonly tier: 'fast' | 'long';
-  /** The replayed models of its directory, in this tier. */
+  /** The replayed models of the harness's spec directory, in this tier. */
   readonly models: readonly Model[];
-  /** The spec mutants of its directory, in this tier. */
+  /** The spec mutants of the harness's spec directory, in this tier. */
   readonly mutants: readonly Mutant[];
 }
 
@@ -36,10 +36,10 @@ interface PlannedRun {
   readonly behaviour?: ModelBehaviour<string>;
 }
 
-/** More failures rarely have another cause. */
+/** The harness stops after this many failures, because further ones usually have the same cause. */
 const failuresMax = 3;
 
-/** The harness's thread ended, or did not answer within the time limit. */
+/** Thrown when the harness's thread exits or does not respond within the time limit. */
 class NoAnswer extends Error {}
 
 export async function runHarness(request: HarnessRequest, run: SeededRun): Promise<HarnessResult> {
@@ -71,7 +71,7 @@ export async function runHarness(request: HarnessRequest, run: SeededRun): Promi
   const controls: NegativeControl[] = [];
   try {
     const description = await ask<HarnessDescription>('loading', { kind: 'describe' });
-    // Each seed of the project has a range of its own.
+    // Each project seed has its own range of run seeds.
     let seed = context.seed * 1_000_000;
     for await (const planned of plannedRuns(request, description, run, tally.missing)) {
       const { behaviour, title } = planned;
@@ -134,7 +134,7 @@ async function* plannedRuns(
 
 class Tally {
   readonly problems: string[] = [];
-  /** Runs that could not be made or did not end. They make the verdict inconclusive. */
+  /** Runs that could not be started or did not finish. They make the verdict inconclusive. */
   readonly missing: string[] = [];
   readonly #request: HarnessRequest;
   readonly #begun = performance.now();
@@ -173,7 +173,10 @@ class Tally {
     this.problems.push(`${title} (seed ${seed}): ${failure}${path}`);
   }
 
-  /** A pass counts only if the runs did what the harness is there for. */
+  /**
+   * Fails the harness unless its runs covered everything that it requires and followed enough
+   * tours.
+   */
   checkCoverage({ required, followedMin }: HarnessDescription): void {
     const { tours, counterexamples, seeds } = this.#runs;
     if (tours.run + counterexamples.run + seeds.run === 0) this.problems.push('no run was made');

@@ -1,13 +1,19 @@
-/** Chooses the tours of a state graph that a harness follows. A run is too costly to take them all. */
+/**
+ * Chooses the tours of a state graph that a harness follows. Runs are too expensive to follow every
+ * tour.
+ */
 import type { ModelBehaviour } from '../binding/harness.ts';
 import { type StateGraph, stateText } from '../graph/graph.ts';
 import { edgeTours, pathTree, type Path } from '../graph/tour.ts';
 import { argumentTexts } from '../replay/coverage.ts';
 
-/** As for replay: a little longer than the graph is deep, so that each tour goes far. */
+/**
+ * As in replay, tours are a little longer than the graph is deep, so that each can reach a deep
+ * state.
+ */
 const lengthMin = 30;
 const lengthBeyondDepth = 10;
-/** The choice is made among about this many tours, spread evenly over all of them. */
+/** Tours are chosen from about this many candidates, sampled evenly from all tours. */
 const candidatesMax = 2_000;
 
 /** Pairs of consecutive actions, with their arguments, in steps that change the state. */
@@ -23,7 +29,7 @@ function actionPairs(graph: StateGraph, { start, edges }: Path): Set<number> {
   return pairs;
 }
 
-/** Greedily takes the tour with the most pairs of consecutive actions that no chosen tour has. */
+/** Greedily picks the tours that add the most pairs of consecutive actions not yet covered. */
 export function chooseTours(graph: StateGraph, count: number, seed: number): Path[] {
   const depth = pathTree(graph).depth.reduce((a, b) => Math.max(a, b), 0);
   const maxLength = Math.max(lengthMin, depth + lengthBeyondDepth);

@@ -1,6 +1,6 @@
 /**
- * The thread in which a harness runs. It can be ended at any time, and whatever the harness does to
- * global state stays in it.
+ * The worker thread in which a harness runs. It can be terminated at any time, and it isolates any
+ * changes that the harness makes to global state.
  */
 import { workerData } from 'node:worker_threads';
 import { z } from 'zod';
@@ -22,7 +22,7 @@ export type HarnessJob =
   | { readonly kind: 'run'; readonly seed: number }
   | { readonly kind: 'control'; readonly name: string };
 
-/** A harness without its functions. */
+/** The settings of a harness, without its functions, so that they can be sent between threads. */
 export interface HarnessDescription extends Pick<Harness, 'fast' | 'long'> {
   readonly follows: boolean;
   readonly controls: readonly string[];
@@ -55,7 +55,7 @@ const harnessSchema = z
     'seeds need run',
   );
 
-/** Strict, so that a misspelled `failure` is not taken for a pass. */
+/** The schema is strict, so that a misspelled `failure` is not mistaken for a pass. */
 const runSchema = z.strictObject({
   failure: z.string().optional(),
   deviation: z.strictObject({ step: count, reason: z.string() }).optional(),

@@ -46,7 +46,7 @@ function tryToStore(scenario: SavedScenario, { cwd, environment }: Context): str
   try {
     return storeFailure(cacheFolder('failures', environment), scenario, cwd);
   } catch {
-    // The verdict stands, and the JSON report still contains the failure.
+    // A failure to save does not change the verdict, and the JSON report still contains the steps.
     return undefined;
   }
 }
@@ -56,7 +56,8 @@ function scenarioOf(shown: ShownBehaviour, origin: FailureOrigin, cwd: string): 
   const { exec: _, execDirectory: __, spec, cfg, libraries, binding, ...settings } = origin;
   const local = (path: string): string => relative(cwd, path) || '.';
   const steps = packSteps(modelSteps);
-  // The mark outlives a fix, so it must not read like one of the explorer's own findings.
+  // This note is still shown after the bug is fixed, so it must not read like one of the explorer's
+  // own findings.
   const last = steps.at(-1)!;
   last.problem = `Saved failure: ${last.problem ?? title}.`;
   const model = {
@@ -69,7 +70,10 @@ function scenarioOf(shown: ShownBehaviour, origin: FailureOrigin, cwd: string): 
   return { title, description: reason, model, steps, lasso };
 }
 
-/** Names the code to run, because the explorer does not take that from a file. */
+/**
+ * The command names the binding or adapter, because the explorer never runs code that only a result
+ * file names.
+ */
 function commandFor(file: string, origin: FailureOrigin, cwd: string): string {
   const { spec, binding = spec, exec, execDirectory = cwd } = origin;
   const target = relative(execDirectory, binding).replace(/^-/, './-');
@@ -95,7 +99,7 @@ function commandsText(failures: readonly Failure[]): string {
 export const storedFailuresMax = 200;
 const storedName = /-[\da-f]{12}\.json(?:\.[\da-f-]{36})?$/;
 
-/** Returns the file. `directory` is the base of the scenario's paths. */
+/** Returns the path of the new file. The scenario's paths are relative to `directory`. */
 export function storeFailure(folder: string, scenario: SavedScenario, directory: string): string {
   const text = `${JSON.stringify({ schema: 'bisim.scenario.1', directory, ...scenario })}\n`;
   const name = basename(scenario.model.cfg, '.cfg').replaceAll(/\W+/g, '-').slice(0, 60);

@@ -1,6 +1,6 @@
-// From the arguments of `bisim explore [SPEC | BINDING] [RESULT…]` to models and their scenarios.
-// A result file never causes code to run by itself. Without a spec or binding on the command line,
-// only the current project's config and the bindings that it lists are loaded.
+// Resolves the arguments of `bisim explore [SPEC | BINDING] [RESULT…]` to models and their
+// scenarios. A result file never causes code to run by itself. Without a spec or binding on the
+// command line, only the current project's config and the bindings that it lists are loaded.
 
 import { existsSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
@@ -31,7 +31,7 @@ export interface OpenOptions {
 
 interface Source {
   readonly file: string;
-  /** The base of the scenario's paths. */
+  /** The directory to which the scenario's paths are relative. */
   readonly directory: string;
   /** The spec or binding on the command line. */
   readonly named: Target | undefined;

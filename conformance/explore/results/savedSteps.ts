@@ -1,4 +1,5 @@
-// Saved steps hold only what changed, so that long paths stay small.
+// Converts steps to and from their saved form, which stores only the variables that changed, so
+// that long paths stay small.
 
 import type { SavedStep } from '../../report/schemas/scenario.ts';
 import type { StateText } from '../api.ts';

@@ -1,7 +1,7 @@
 import type { SavedModel } from '../../report/schemas/scenario.ts';
 import type { Scenario as ModelScenario } from '../model/givenPath.ts';
 
-/** What the explorer loads. */
+/** The spec or binding that the explorer loads, with its settings. */
 export interface Target extends Omit<SavedModel, 'spec' | 'cfg' | 'libraries' | 'binding'> {
   /** A spec, or a binding that the command line or the project's config names. */
   readonly path: string;

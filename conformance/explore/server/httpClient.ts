@@ -1,6 +1,6 @@
 import type { ExplorerApi } from '../api.ts';
 
-/** The API of the server whose page is at `pageUrl`. */
+/** Creates an HTTP client for the explorer server whose page is at `pageUrl`. */
 export function httpClient(pageUrl: string): ExplorerApi {
   async function post<T>(method: keyof ExplorerApi, request: object): Promise<T> {
     const response = await fetch(new URL(method, pageUrl), {

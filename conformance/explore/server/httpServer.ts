@@ -112,7 +112,7 @@ async function respond(
   }
 }
 
-/** The part of the path after the token. */
+/** Checks the host, origin and token, and returns the part of the path after the token. */
 function authorizedRoute({ headers, url = '' }: IncomingMessage, token: string): string {
   const { host = '', origin } = headers;
   if (!loopbackHost.test(host) || (origin !== undefined && origin !== `http://${host}`))

@@ -21,7 +21,7 @@ export interface ModelOptions {
   readonly watches: readonly string[];
   readonly jar?: string | undefined;
   readonly community?: boolean | undefined;
-  /** Overrides the target's. */
+  /** Overrides the target's seed. */
   readonly seed?: number | undefined;
   /** Receives what an adapter prints. */
   readonly onOutput?: ((text: string) => void) | undefined;
@@ -36,7 +36,7 @@ export interface OpenModel {
   readonly loaded: LoadedModel;
   readonly code: CodeSide | undefined;
   readonly binding: BindingFacts | undefined;
-  /** Ends the code's processes. */
+  /** Stops the processes that run the code. */
   readonly close: () => Promise<void>;
 }
 
@@ -88,7 +88,7 @@ async function openSpec(target: Target, options: ModelOptions): Promise<Sources>
   const files = await findFiles(target, options);
   const { exec: command } = target;
   if (command === undefined) return { files, close: () => Promise.resolve() };
-  // All that is known of an adapter's sources is the files that its command names.
+  // The only known sources of an adapter are the files that its command names.
   options.onFiles?.(
     commandWords(command)
       .map((word) => resolve(options.cwd, word))

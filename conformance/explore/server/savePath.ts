@@ -38,7 +38,10 @@ export async function savePath(
   return { file: relative(realpathSync(cwd), path) };
 }
 
-/** Tests the code, unless there is none or the spec itself fails on the path. */
+/**
+ * Generates a test of the code, or a test of the spec if there is no code or the spec itself fails
+ * on the path.
+ */
 async function testText(
   node: NodeId,
   path: string,
@@ -71,7 +74,7 @@ async function testText(
   if (!code || violations.length > 0) return specTest({ title, spec, steps, violations, options });
   if (await explorer.isUnreproduced(node))
     throw new Error('A test of this path would not reproduce the saved failure. Use bisim replay.');
-  // Correct code may leave a path, and its test could then never pass.
+  // Correct code may take a different path, in which case the test could never pass.
   const reason = (await explorer.view({ node })).code?.error;
   if (reason && (await explorer.importPath({ steps })).steps.every(({ problem }) => !problem))
     throw new Error(`This path cannot be a test: ${reason}. Save it up to an earlier step.`);

@@ -119,7 +119,8 @@ export class Session implements ExplorerApi {
       const actions = view.actions.map(async (action) => {
         if (limit === undefined || !action.isEnabled) return action;
         const page = explorer.successors({ node, action: action.name, offset: 0, limit });
-        // An error recurs when the page asks for the missing successors.
+        // An error is ignored here, because it recurs when the page requests the missing
+        // successors.
         return { ...action, firstPage: await page.catch(() => undefined) };
       });
       return { ...view, actions: await Promise.all(actions) };
@@ -154,7 +155,10 @@ export class Session implements ExplorerApi {
     );
   }
 
-  /** Discards the answer if a reload came between, because that stops the code in mid-step. */
+  /**
+   * Runs `work` on the current revision. Discards the result if the model was reloaded meanwhile,
+   * because a reload stops the code in the middle of a step.
+   */
   async #ask<T>(work: (revision: Revision) => Promise<T>): Promise<T> {
     const revision = this.#current;
     const requireCurrent = (): void => {
