@@ -1,6 +1,7 @@
 /**
- * Tours by what they are to cover: every edge, every state, or every path of so many edges in a row
- * (bugs that need one step after another show in pairs, not in single edges).
+ * Generates tours that cover every edge, every state, or every path of a given length. Path
+ * coverage finds bugs that appear only when one particular step follows another. It works by
+ * covering the edges of a line graph.
  */
 import type { StateGraph } from './graph.ts';
 import { GraphError } from './graphError.ts';
@@ -12,11 +13,14 @@ interface CoverOptions {
   readonly coverage: TourCoverage;
   readonly maxLength?: number | undefined;
   readonly seed?: number | undefined;
-  /** How many edges in a row `path` covers. Default 2. */
+  /** The number of consecutive edges that `path` coverage combines. Default: 2. */
   readonly inRow?: number | undefined;
 }
 
-/** Tours a little longer than the graph is deep: many, and each goes far. */
+/**
+ * By default, tours are a little longer than the graph is deep. There are then many tours, and each
+ * can reach a deep state.
+ */
 const tourLengthMin = 30;
 const tourBeyondDepth = 10;
 const rowsMax = 20_000_000;
@@ -46,11 +50,15 @@ export function* coverTours(graph: StateGraph, o: CoverOptions): Generator<Path,
   }
 }
 
-/** Rows of edges as the nodes of a graph, whose edges are the rows that are longer by one. */
+/**
+ * An iterated line graph. Each node is a subpath of k consecutive edges of the state graph, and
+ * each edge is a subpath of k + 1.
+ */
 interface Rows {
   readonly graph: StateGraph;
-  /** By row: its last edge, and all of its edges, first to last. */
+  /** The last state graph edge of each subpath. */
   readonly last: Int32Array;
+  /** All state graph edges of a subpath, from first to last. */
   edgesOf(row: number): readonly number[];
 }
 
@@ -73,7 +81,10 @@ function span(graph: StateGraph, node: number): [number, number] {
   return [graph.edgeOffset[node]!, graph.edgeOffset[node + 1]!];
 }
 
-/** The edges of one row graph become the rows of the next. */
+/**
+ * Builds the line graph for subpaths that are one edge longer. Its nodes are the edges of the given
+ * line graph.
+ */
 function longerRows(graph: StateGraph, rows: Rows): Rows {
   const { graph: before } = rows;
   const last = before.edgeTarget.map((row) => rows.last[row]!);
@@ -111,7 +122,7 @@ function rowGraph(
     throw new GraphError(
       'too-large',
       `the graph has ${edgeCount} paths of that many edges`,
-      'cover edges, cover shorter paths by --in-row, or take a smaller model',
+      'use edge coverage, cover shorter paths with --in-row, or use a smaller model',
     );
   }
   const edgeTarget = new Int32Array(edgeCount);
@@ -132,7 +143,10 @@ function rowGraph(
   };
 }
 
-/** Rows that begin at an initial state and that no longer row goes on: no tour over pairs has them. */
+/**
+ * Yields the subpaths that start in an initial state and cannot be extended. No tour of longer
+ * subpaths would include them.
+ */
 function* shortRows(graph: StateGraph, rows: Rows): Generator<Path, void, void> {
   for (const row of rows.graph.initial) {
     const [begin, end] = span(rows.graph, row);
@@ -151,5 +165,5 @@ function sourceOf(graph: StateGraph, edge: number): number {
     const [begin, end] = span(graph, node);
     if (edge >= begin && edge < end) return node;
   }
-  throw new TypeError('a tour starts at an edge that leaves no initial state');
+  throw new TypeError('the first edge of a tour does not start in an initial state');
 }

@@ -1,8 +1,11 @@
 /**
- * A state graph as TLC explored it: compact, all numbers in typed arrays.
+ * The state graph that TLC explored, stored compactly in typed arrays.
  *
- * What must hold: edges are unique (source, label, target), in compressed rows by source, self-loops
- * kept; every node number is below nodeCount; equal states have one number.
+ * Invariants:
+ * - Each (source, label, target) triple occurs once. Edges are grouped by source, and self-loops
+ *   are included.
+ * - Every node index is less than `nodeCount`.
+ * - Equal states have the same node index.
  */
 import type { TlaValue } from '../value/value.ts';
 import type { StateText } from '../value/stepText.ts';
@@ -27,7 +30,7 @@ export interface StateGraph {
   /** nodeCount + 1 offsets: the edges of node n are edgeOffset[n] up to edgeOffset[n + 1]. */
   readonly edgeOffset: Int32Array;
   readonly edgeTarget: Int32Array;
-  /** Positions in `labels`. */
+  /** For each edge, the index of its label in `labels`. */
   readonly edgeLabel: Int32Array;
   readonly labels: readonly EdgeLabel[];
   readonly edgeCount: number;
@@ -35,24 +38,27 @@ export interface StateGraph {
   readonly rawEdgeCount: number;
 }
 
-/** What of TLC's own statistics a complete graph must agree with. */
+/** The statistics reported by TLC that a complete graph must match. */
 export interface GraphCounts {
   readonly distinct: number;
   readonly generated: number;
   readonly queue: number;
-  /** Initial states generated; the graph's own count where TLC's is not at hand. */
+  /** The number of initial states that TLC generated. Default: the number in the graph. */
   readonly initial?: number | undefined;
-  /** The cfg has a CONSTRAINT or an ACTION_CONSTRAINT: TLC counts, but does not dump, what it cuts. */
+  /**
+   * True if the cfg has a CONSTRAINT or an ACTION_CONSTRAINT. TLC counts the successors that these
+   * exclude, but does not dump them.
+   */
   readonly constrained?: boolean | undefined;
 }
 
 /**
- * Throws unless the graph is all that TLC explored. TLC reports success, and exits with 0, also where
- * its dump was cut short by a full disk or a reader that died; only the counts tell.
+ * Throws unless the graph contains everything that TLC explored. TLC reports success and exits with
+ * 0 even if a full disk or a dead reader truncated its dump, so only the counts reveal the loss.
  */
 export function assertComplete(graph: StateGraph, counts: GraphCounts): void {
   const next =
-    'run TLC again with space on the disk; the graph of a stopped or failed run is incomplete';
+    'free some disk space and run TLC again; the graph of a stopped or failed run is incomplete';
   if (counts.queue !== 0) {
     throw new GraphError(
       'wrong-count',
@@ -80,7 +86,10 @@ export function assertComplete(graph: StateGraph, counts: GraphCounts): void {
   }
 }
 
-/** The node an edge starts from: a binary search, for reports and not for loops. */
+/**
+ * Returns the source node of an edge. This is a binary search, so use it for reports and not in hot
+ * loops.
+ */
 export function edgeSource(graph: StateGraph, edge: number): number {
   let low = 0;
   let high = graph.nodeCount;
@@ -100,7 +109,7 @@ export function rowOf({ variables: { length }, states }: StateRows, index: numbe
   return states.subarray(index * length, (index + 1) * length);
 }
 
-/** A state, given by its index or by its value IDs. */
+/** Formats a state, given by its index or by its value IDs. */
 export function stateText(rows: StateRows, state: number | Int32Array): StateText {
   const row = typeof state === 'number' ? rowOf(rows, state) : state;
   return Object.fromEntries(rows.variables.map((name, i) => [name, rows.values.format(row[i]!)]));

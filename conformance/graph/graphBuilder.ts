@@ -1,13 +1,13 @@
 /**
- * Collects states and edges in any order and makes the StateGraph of them.
- * Nodes may be named by edges before their state is known; at the end every one must have a state.
+ * Collects states and edges in any order and builds a `StateGraph` from them. An edge may refer to
+ * a node before its state is added, but every node must have a state when `finish` is called.
  */
 import { Int32List } from '../value/int32List.ts';
 import type { ValueTable } from '../value/table.ts';
 import type { EdgeLabel, StateGraph } from './graph.ts';
 import { GraphError } from './graphError.ts';
 
-const cutShort = 'the dump is incomplete: run TLC again, with space on the disk';
+const cutShort = 'the dump is incomplete: free some disk space and run TLC again';
 
 export class GraphBuilder {
   readonly values: ValueTable;
@@ -29,7 +29,7 @@ export class GraphBuilder {
     this.rows = new Int32Array(1024 * variables.length);
   }
 
-  /** The number of an equal label, or a new one. */
+  /** Interns a label and returns its index. */
   label(label: EdgeLabel): number {
     const parts = label.args.map((argument) => this.values.intern(argument));
     const key = JSON.stringify([label.action, ...parts]);
@@ -50,7 +50,7 @@ export class GraphBuilder {
     if (named > this.namedCount) this.namedCount = named;
   }
 
-  /** Gives node `node` the state whose value numbers are `row`, in the order of the variables. */
+  /** Sets the state of `node`. `row` holds its value IDs, in the order of the variables. */
   state(node: number, row: Int32Array, initial: boolean): void {
     const width = this.variables.length;
     if (node >= this.defined.length) this.grow(node + 1);
@@ -105,7 +105,7 @@ export class GraphBuilder {
   private refuseDuplicate(node: number): never {
     throw new GraphError(
       'duplicate-node',
-      `two different states of the dump have one fingerprint (node ${node})`,
+      `two different states of the dump have the same fingerprint (node ${node})`,
       'run TLC with another -fp; with VIEW or SYMMETRY the graph is a quotient and cannot be replayed',
     );
   }
@@ -124,7 +124,10 @@ export class GraphBuilder {
     this.refuseEqualStates();
   }
 
-  /** Equal states under different fingerprints: TLC was run with a VIEW over more than the state. */
+  /**
+   * Throws if equal states have different fingerprints, which means that TLC ran with a VIEW that
+   * depends on more than the state.
+   */
   private refuseEqualStates(): void {
     const width = this.variables.length;
     const rows = this.rows;
@@ -154,7 +157,7 @@ export class GraphBuilder {
     }
   }
 
-  /** Edges by source, in the order they came, repeats dropped. */
+  /** Groups the edges by source in insertion order, and removes duplicates. */
   private compressed(): Pick<StateGraph, 'edgeOffset' | 'edgeTarget' | 'edgeLabel'> {
     const count = this.sources.length;
     const edgeOffset = new Int32Array(this.definedCount + 1);
@@ -174,7 +177,9 @@ export class GraphBuilder {
   }
 }
 
-/** Compacts the rows in place, adjusts the offsets, and returns how many edges remain. */
+/**
+ * Removes duplicate edges in place, adjusts the offsets, and returns the number of remaining edges.
+ */
 function dropRepeats(
   edgeOffset: Int32Array,
   target: Int32Array,
@@ -187,7 +192,7 @@ function dropRepeats(
     const to = edgeOffset[node + 1]!;
     const first = kept;
     const seen = to - from > 24 ? new Set<number>() : undefined;
-    // The offset of this node was read: it may be overwritten, the next one not yet.
+    // This node's offset has been read and may be overwritten. The next offset is still needed.
     edgeOffset[node] = first;
     for (let i = from; i < to; i++) {
       const t = target[i]!;

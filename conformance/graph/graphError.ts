@@ -1,6 +1,7 @@
 /**
- * The one error of graphs, traces and recordings: what was read is not what a complete TLC run writes.
- * `code` is stable and meant for programs, the message for people, `next` says what to do.
+ * The error thrown when a graph dump, a trace or a saved graph is invalid or incomplete. `code` is
+ * stable and meant for programs, the message is meant for people, and `next` tells the user what to
+ * do.
  */
 export type GraphErrorCode =
   | 'cut-short'

@@ -1,6 +1,6 @@
 /**
- * What a state graph is like in a few numbers. What must hold: every number is of the whole graph,
- * none is sampled.
+ * Summary statistics of a state graph. Every number is computed from the whole graph, not from a
+ * sample.
  */
 import type { StateGraph } from './graph.ts';
 
@@ -14,15 +14,18 @@ export interface GraphSummary {
   readonly states: number;
   readonly initial: number;
   readonly edges: number;
-  /** States on the longest of the shortest paths from an initial state, as TLC counts depth. */
+  /**
+   * The number of states on the longest shortest path from an initial state. This matches TLC's
+   * depth.
+   */
   readonly depth: number;
   readonly out: Degrees;
   readonly in: Degrees;
-  /** States that no edge leaves. */
+  /** The number of states without outgoing edges. */
   readonly deadlocks: number;
-  /** Edges from a state to itself. */
+  /** The number of self-loops. */
   readonly loops: number;
-  /** In the order of the labels; actions without any edge are there too. */
+  /** Edge counts by action, in label order. Actions without edges are included. */
   readonly actions: readonly { readonly action: string; readonly edges: number }[];
 }
 

@@ -1,9 +1,11 @@
 /**
- * Reads TLC's `-dump dot,actionlabels` as it is written: chunks in, StateGraph out.
+ * A streaming parser that turns the output of TLC's `-dump dot,actionlabels` into a `StateGraph`.
  *
- * What must hold: no string is made for a line whose parts were seen before (a value is found by the
- * bytes it is printed with); anything that is not exactly what TLC writes is a GraphError; a dump
- * without its last closing brace is refused.
+ * Invariants:
+ * - No string is allocated for a line whose values and label were seen before, because both are
+ *   cached by their printed bytes.
+ * - Any input that differs from what TLC writes causes a `GraphError`.
+ * - A dump without its final closing brace is rejected.
  */
 import { LineRuns } from '../sources/lineRuns.ts';
 import { ByteMemo, finishHash, hashSeed } from '../value/byteMemo.ts';
@@ -15,17 +17,17 @@ import { GraphError, type GraphErrorCode } from './graphError.ts';
 
 const sliceBytesMax = 48 << 20;
 const labelBytesMax = 1 << 24;
-const again = 'run TLC again and keep its dump untouched, one run to a file';
+const again = 'run TLC again with a new dump file, and do not modify that file';
 const labelOpen = bytesOf(' [label="');
 const stutter = bytesOf(' [style="dashed"];');
 const filled = bytesOf(',style = filled]');
 
 export interface DotReaderOptions {
-  /** The order of the columns; the order TLC prints where not given. */
+  /** The order of the columns. Default: the order in which TLC prints the variables. */
   readonly variables?: readonly string[] | undefined;
-  /** The meaning of an edge's label, as TLC printed it. May throw a GraphError. */
+  /** Parses an edge label as TLC printed it. May throw a `GraphError`. */
   readonly label: (text: string) => EdgeLabel;
-  /** A graph without edges is one: of a mutant, say, that never takes a step. */
+  /** Accepts a graph without edges, such as that of a mutant that never takes a step. */
   readonly mayStandStill?: boolean | undefined;
 }
 
@@ -39,7 +41,7 @@ export class DotReader {
   private readonly slices = new ByteMemo(sliceBytesMax);
   private readonly labels = new ByteMemo(labelBytesMax);
   private builder: GraphBuilder | undefined;
-  /** Per variable, in TLC's order: the bytes before its value, and its column. */
+  /** For each variable, in TLC's order: the bytes that precede its value, and its column. */
   private prefixes: readonly Uint8Array[] = [];
   private columns: Int32Array = new Int32Array(0);
   private row: Int32Array = new Int32Array(0);
@@ -57,7 +59,7 @@ export class DotReader {
     for (const run of this.lines.runs(chunk)) this.run(run, 0, run.length);
   }
 
-  /** The graph, once all chunks were pushed. */
+  /** Returns the graph. Call this after pushing the last chunk. */
   finish(): StateGraph {
     const rest = this.lines.rest.toString('utf8');
     if (rest.trim() === '}') this.depth--;
@@ -80,7 +82,10 @@ export class DotReader {
     }
   }
 
-  /** The lines around nodes and edges: only their braces matter. Returns the next line's start. */
+  /**
+   * Reads a line that is neither a node nor an edge, of which only the braces matter. Returns the
+   * start of the next line.
+   */
   private frame(bytes: Uint8Array, at: number): number {
     const end = bytes.indexOf(10, at);
     if (bytes[at] === 123) return end + 1;
@@ -105,7 +110,7 @@ export class DotReader {
     if (bytes[at] === 32 && bytes[at + 1] === 45 && bytes[at + 2] === 62 && bytes[at + 3] === 32) {
       return this.edge(bytes, start, node, at + 4);
     }
-    return this.node(bytes, start, node, at);
+    return this.parseNode(bytes, start, node, at);
   }
 
   private edge(bytes: Uint8Array, start: number, source: number, targetAt: number): number {
@@ -113,7 +118,7 @@ export class DotReader {
     if (at < 0) this.failLine(bytes, start);
     const target = this.nodes.number();
     if (!startsWith(bytes, at, labelOpen)) {
-      // TLC's liveness checking draws stuttering this way: no step of any action.
+      // TLC's liveness checker draws stuttering as a dashed self-loop, which belongs to no action.
       const isStutter = source === target && startsWith(bytes, at, stutter);
       if (!isStutter) this.failLine(bytes, start);
       return at + stutter.length + 1;
@@ -149,7 +154,7 @@ export class DotReader {
     return this.builder.label(this.options.label(text));
   }
 
-  private node(bytes: Uint8Array, start: number, node: number, labelAt: number): number {
+  private parseNode(bytes: Uint8Array, start: number, node: number, labelAt: number): number {
     if (!startsWith(bytes, labelAt, labelOpen)) this.failLine(bytes, start);
     let at = labelAt + labelOpen.length;
     if (this.builder === undefined) this.begin(bytes, start, at);
@@ -173,7 +178,10 @@ export class DotReader {
 
   private valueHash = 0;
 
-  /** Where the value that starts at `from` ends: at the label's quote, or at the next `\n/\\ `. */
+  /**
+   * Returns the end of the value that starts at `from`, which is the label's closing quote or the
+   * start of the next conjunct. Also stores the value's hash in `valueHash`.
+   */
   private valueEnd(bytes: Uint8Array, line: number, from: number): number {
     let hash = hashSeed;
     let at = from;
@@ -183,7 +191,7 @@ export class DotReader {
       if (c === 10) this.failLine(bytes, line);
       if (c === 92) {
         const escaped = bytes[at + 1]!;
-        // No value has a line that begins with a slash: this is the next conjunct.
+        // No line of a value starts with a slash, so this is the next conjunct.
         if (escaped === 110 && bytes[at + 2] === 47) break;
         if (escaped === 10) this.failLine(bytes, line);
         hash = Math.imul(hash ^ escaped, 0x01000193);
@@ -211,7 +219,7 @@ export class DotReader {
     }
   }
 
-  /** Undoes dot's escapes into the scratch bytes; returns their count. */
+  /** Decodes dot's escapes into the scratch buffer, and returns the decoded length. */
   private unescape(bytes: Uint8Array, line: number, start: number, end: number): number {
     if (end - start > this.scratch.length) this.scratch = new Uint8Array((end - start) * 2);
     const scratch = this.scratch;
@@ -228,7 +236,7 @@ export class DotReader {
     return length;
   }
 
-  /** Learns the variables from the first state's label. */
+  /** Reads the variable names from the first state's label, and creates the graph builder. */
   private begin(bytes: Uint8Array, line: number, labelStart: number): void {
     const printed: string[] = [];
     const prefixes: Uint8Array[] = [];
@@ -249,7 +257,7 @@ export class DotReader {
       this.fail(
         'variables',
         `the dump's states have the variables ${printed.join(', ')}; expected ${order.join(', ')}`,
-        'dump the module whose variables were asked for',
+        'dump the module that declares the expected variables',
       );
     }
     this.prefixes = prefixes;
@@ -298,11 +306,15 @@ function excerpt(text: string): string {
 }
 
 /**
- * Numbers the nodes of a dump in order of first appearance. A node's name is a signed 64-bit
- * decimal, which is stored as two exact numbers to avoid allocating strings and bigints.
+ * Numbers the nodes of a dump in order of first appearance. A node's name is its fingerprint, a
+ * signed 64-bit decimal, which is stored as three 32-bit integers to avoid allocating strings and
+ * bigints.
  */
 class Fingerprints {
-  /** The name read last, in digits: the first seven, the next six, the rest with count and sign. */
+  /**
+   * The last fingerprint read: its first seven digits, the next six, and the remaining digits
+   * combined with the digit count and the sign.
+   */
   private head = 0;
   private middle = 0;
   private tail = 0;
@@ -340,7 +352,9 @@ class Fingerprints {
     return at;
   }
 
-  /** The number of the name read last. */
+  /**
+   * Returns the node index of the last fingerprint read, and assigns the next index if it is new.
+   */
   number(): number {
     const { head, middle, tail } = this;
     const mask = this.slots.length - 1;
@@ -397,7 +411,10 @@ class Fingerprints {
 }
 
 export interface ReadDotOptions extends DotReaderOptions {
-  /** TLC's own counts, where the run has ended already; else call assertComplete once it has. */
+  /**
+   * TLC's statistics, if the run has already finished. Otherwise, call `assertComplete` when it
+   * finishes.
+   */
   readonly expect?: GraphCounts | undefined;
 }
 

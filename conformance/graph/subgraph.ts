@@ -1,17 +1,17 @@
 /**
- * A graph without some of its edges: the same states under the same numbers, and for each edge left
- * its number in the whole graph.
+ * Subgraphs that omit some edges of a state graph. States keep their indexes, and each remaining
+ * edge can be mapped back to its index in the full graph.
  */
 import type { StateGraph } from './graph.ts';
 import type { Path } from './tour.ts';
 
 interface Subgraph {
   readonly graph: StateGraph;
-  /** By edge of the subgraph: its number in the whole. */
+  /** For each edge of the subgraph, its index in the full graph. */
   readonly edges: Int32Array;
 }
 
-/** `isLeft` by label: 1 where its edges are left out. */
+/** Removes the edges of every label whose entry in `isLeft` is 1. */
 export function withoutLabels(graph: StateGraph, isLeft: Uint8Array): Subgraph {
   const kept: number[] = [];
   const edgeOffset = new Int32Array(graph.nodeCount + 1);
@@ -33,7 +33,7 @@ export function withoutLabels(graph: StateGraph, isLeft: Uint8Array): Subgraph {
   return { graph: part, edges };
 }
 
-/** The graph as if these actions were none of its own. */
+/** Removes the matching actions from the graph, including their labels. */
 export function withoutActions(graph: StateGraph, isLeft: (action: string) => boolean): StateGraph {
   const left = graph.labels.map(({ action }) => isLeft(action));
   const { graph: part } = withoutLabels(graph, Uint8Array.from(left, Number));
@@ -46,7 +46,7 @@ export function withoutActions(graph: StateGraph, isLeft: (action: string) => bo
   };
 }
 
-/** A path of the subgraph as one of the whole. */
+/** Converts a path in the subgraph to the same path in the full graph. */
 export function inWhole({ edges }: Subgraph, path: Path): Path {
   return { start: path.start, edges: path.edges.map((edge) => edges[edge]!) };
 }

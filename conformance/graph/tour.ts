@@ -1,10 +1,15 @@
 /**
- * Paths through a state graph: tours that together take every reachable edge, and shortest paths.
+ * Paths through a state graph: tours that together cover every reachable edge, and shortest paths.
  *
- * A tour follows edges no tour has taken yet; where there are none it goes on to the nearest node that
- * has some, if that is near; else it ends. The next starts at the first state, in breadth-first order,
- * that has edges left. What must hold: each reachable edge is taken, no tour is longer than asked, and
- * the work stays near-linear: a node from which nothing is left is never searched again.
+ * A tour follows uncovered edges. If its current node has none, it moves to the nearest node that
+ * has some, or ends if no such node is near. The next tour starts with a shortest path to the first
+ * node, in breadth-first order, that still has uncovered edges.
+ *
+ * Invariants:
+ * - Every reachable edge is covered.
+ * - No tour is longer than `maxLength`.
+ * - The work is nearly linear, because a node from which no uncovered edge is reachable is never
+ *   searched again.
  */
 import type { StateGraph } from './graph.ts';
 import { GraphError } from './graphError.ts';
@@ -12,32 +17,35 @@ import { GraphError } from './graphError.ts';
 export interface Path {
   /** An initial state. */
   readonly start: number;
-  /** Edge numbers; each starts where the one before ends. */
+  /** Edge indexes. Each edge starts where the previous one ends. */
   readonly edges: Int32Array;
 }
 
 interface TourOptions {
-  /** The most edges a tour may have; it must exceed the graph's depth. */
+  /** The maximum number of edges in a tour. It must exceed the graph's depth. */
   readonly maxLength: number;
-  /** Another seed gives other tours of the same edges. */
+  /** Different seeds give different tours that cover the same edges. */
   readonly seed?: number | undefined;
-  /** Start nodes instead of the graph's initial ones. */
+  /** The nodes to start from. Default: the graph's initial states. */
   readonly from?: ArrayLike<number> | undefined;
-  /** By edge: 1 where it need not be taken. */
+  /** For each edge, 1 if the tours need not cover it. */
   readonly needless?: Uint8Array | undefined;
-  /** Only states have to be reached, each by any edge. */
+  /** Covers every state, through any edge, instead of every edge. */
   readonly states?: boolean | undefined;
 }
 
-/** How many nodes a tour looks at to find more edges before it ends instead. */
+/** The maximum number of nodes that a tour searches for an uncovered edge before it ends. */
 const searchNodesMax = 512;
 
-/** Shortest paths from a set of start nodes. */
+/** A breadth-first tree of shortest paths from a set of start nodes. */
 class PathTree {
   /** Reached nodes, nearest first. */
   readonly order: Int32Array;
   readonly depth: Int32Array;
-  /** The edge by which a node is reached; -1 for start nodes and for unreached ones. */
+  /**
+   * For each node, the edge through which it is reached, or -1 for a start node or an unreachable
+   * one.
+   */
   readonly edge: Int32Array;
   private readonly source: Int32Array;
 
@@ -73,7 +81,7 @@ class PathTree {
       throw new GraphError(
         'unreachable',
         `no path leads from the start to node ${node}`,
-        'ask for a node that an initial state of the graph reaches',
+        'choose a node that is reachable from an initial state',
       );
     }
     const edges = new Int32Array(length);
@@ -88,7 +96,7 @@ class PathTree {
 
 const trees = new WeakMap<StateGraph, PathTree>();
 
-/** The shortest paths from the graph's initial states; computed once a graph. */
+/** Returns the shortest paths from the graph's initial states. The result is cached per graph. */
 export function pathTree(graph: StateGraph): PathTree {
   let tree = trees.get(graph);
   if (tree === undefined) {
@@ -148,10 +156,13 @@ function extend(search: TourSearch, path: number[], first: number, maxLength: nu
 class TourSearch {
   readonly graph: StateGraph;
   private readonly taken: Uint8Array;
-  /** Per node: how many of its edges, counted from its first choice, are known to be taken. */
+  /**
+   * For each node, how many of its edges are known to be covered, counting in the node's seeded
+   * order.
+   */
   private readonly cursor: Int32Array;
   private readonly seed: number;
-  /** Nodes from which no edge is left. */
+  /** Marks the nodes from which no uncovered edge is reachable. */
   private readonly spent: Uint8Array;
   private readonly visited: Int32Array;
   private readonly via: Int32Array;
@@ -160,7 +171,7 @@ class TourSearch {
   private readonly hops: Int32Array = new Int32Array(searchNodesMax + 1);
   private round = 0;
 
-  /** By state: the edge that is to reach it; undefined where every edge is to be taken. */
+  /** For state coverage, the tree edge that represents each state. Undefined for edge coverage. */
   private readonly reaching: Int32Array | undefined;
 
   constructor(graph: StateGraph, options: TourOptions, tree: PathTree) {
@@ -179,7 +190,7 @@ class TourSearch {
     this.before = new Int32Array(graph.nodeCount);
   }
 
-  /** The node's next edge that no tour has taken; -1 where all are. */
+  /** Returns the node's next uncovered edge, or -1 if all of its edges are covered. */
   next(node: number): number {
     const first = this.graph.edgeOffset[node]!;
     const degree = this.graph.edgeOffset[node + 1]! - first;
@@ -200,7 +211,7 @@ class TourSearch {
     return this.next(node) >= 0;
   }
 
-  /** Returns the node the edge leads to. */
+  /** Appends the edge to `path`, marks it as covered, and returns its target. */
   take(edge: number, path: number[], target: number): number {
     this.taken[edge] = 1;
     const reaching = this.reaching?.[target] ?? -1;
@@ -209,7 +220,10 @@ class TourSearch {
     return target;
   }
 
-  /** The shortest way, of at most `hopsMax` edges, to a node with edges left; undefined if none is near. */
+  /**
+   * Returns a shortest path of at most `hopsMax` edges to a node with uncovered edges, or undefined
+   * if no such node is near.
+   */
   bridge(from: number, hopsMax: number): number[] | undefined {
     if (hopsMax <= 0) return undefined;
     const { queue, hops, graph } = this;

@@ -1,6 +1,7 @@
 /**
- * Columns of unsigned integers, seven bits to a byte, low bits first. Readers check every bound: a
- * recording that lies about itself ends in a GraphError, not in a loop or a crash.
+ * Byte streams of variable-length unsigned integers (LEB128: seven bits per byte, low bits first).
+ * Readers check every bound, so a corrupt saved graph causes a `GraphError` instead of an endless
+ * loop or a crash.
  */
 import { GraphError } from '../graphError.ts';
 
@@ -58,14 +59,17 @@ export class ByteColumnReader {
     }
   }
 
-  /** A number below `limit`. */
+  /** Reads an integer, and throws unless it is less than `limit`. */
   getBelow(limit: number): number {
     const value = this.get();
-    if (value >= limit) throw badRecording(`${value} stands where less than ${limit} is possible`);
+    if (value >= limit) throw badRecording(`expected a number below ${limit}, found ${value}`);
     return value;
   }
 
-  /** How many there are of what takes a byte of this column at least. */
+  /**
+   * Reads the length of a list whose items each take at least one byte of this column. The length
+   * therefore cannot exceed the remaining bytes.
+   */
   getCount(): number {
     return this.getBelow(this.bytes.length - this.at + 1);
   }
@@ -83,7 +87,7 @@ export class ByteColumnReader {
   }
 }
 
-/** Several columns as one run of bytes, each behind its length. */
+/** Concatenates columns, after a header that holds their count and lengths. */
 export function joinColumns(columns: readonly ByteColumn[]): Buffer {
   const head = new ByteColumn();
   head.put(columns.length);
@@ -94,10 +98,10 @@ export function joinColumns(columns: readonly ByteColumn[]): Buffer {
 
 export function splitColumns(bytes: Uint8Array, count: number): ByteColumnReader[] {
   const head = new ByteColumnReader(bytes);
-  if (head.get() !== count) throw badRecording('it has another number of columns');
+  if (head.get() !== count) throw badRecording('it has the wrong number of columns');
   const lengths = Array.from({ length: count }, () => head.get());
   let at = bytes.length - lengths.reduce((sum, length) => sum + length, 0);
-  if (at < 0) throw badRecording('its columns are longer than it is');
+  if (at < 0) throw badRecording('its column lengths exceed its size');
   return lengths.map((length) => new ByteColumnReader(bytes.subarray(at, (at += length))));
 }
 

@@ -1,26 +1,35 @@
 /**
- * The order in which a recording walks a graph: states breadth first, the steps of a state by the rank
- * of their label. TLC's graphs stand in this order already; any other graph is brought into it.
+ * The order in which a graph is traversed for encoding: states breadth first, and the edges of each
+ * state by the rank of their label. Graphs from TLC are already in this order, and any other graph
+ * is sorted into it.
  */
 import type { StateGraph } from '../graph.ts';
 
 export interface CodingOrder {
-  /** Labels in the order in which a state's steps are walked. */
+  /**
+   * Label indexes, in the order in which a state's edges are visited. A label's position here is
+   * its rank.
+   */
   readonly ranks: readonly number[];
-  /** Reached nodes, in the order in which a walk meets them. */
+  /** The reachable nodes, in the order in which the traversal discovers them. */
   readonly nodes: readonly number[];
   readonly edgesByRank: readonly (readonly number[])[];
-  /** Edges, each node's between its offsets, in the order they are walked. */
+  /** Edge indexes in visiting order. Each node's edges occupy the same range as in the graph. */
   readonly walked: Int32Array;
-  /** Per place in `walked`: the rank of the edge's label. */
+  /** For each position in `walked`, the rank of that edge's label. */
   readonly rankAt: Int32Array;
-  /** Per edge: its node. */
+  /** The source node of each edge. */
   readonly sources: Int32Array;
-  /** Per node: the one from which the walk first met it; -1 for initial nodes. */
+  /**
+   * For each node, the node from which the traversal first reached it, or -1 for an initial node.
+   */
   readonly parents: Int32Array;
 }
 
-/** Labels such that, where possible, each state's edges come in their order. */
+/**
+ * Sorts the labels topologically, so that each state's edges are already in label order wherever
+ * that is possible.
+ */
 export function rankLabels(graph: StateGraph): number[] {
   const count = graph.labels.length;
   const follows = graph.labels.map(() => new Set<number>());

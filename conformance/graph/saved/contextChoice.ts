@@ -1,6 +1,7 @@
 /**
- * Chooses what to predict from: for each label, the few columns of a state that best tell whether it is
- * enabled there, and what it then changes. Greedy, on samples; a bad choice costs bytes, never truth.
+ * Chooses the contexts for predictive coding of a saved graph. For each label, it finds the few
+ * state columns that best predict whether the label is enabled and what it changes. The choice is
+ * greedy and based on a sample. A poor choice makes the file larger, but never incorrect.
  */
 import type { ValueTable } from '../../value/table.ts';
 import { FUNCTION, RECORD, SEQUENCE } from '../../value/valueStore.ts';
@@ -9,12 +10,18 @@ import { partUnder, type StateColumn } from './stateColumn.ts';
 
 const fieldsMax = 12;
 const columnsMax = 5;
-/** Estimated bits: a wrong prediction, a context seen for the first time, a column in the plan. */
+/**
+ * Estimated costs in bits of a wrong prediction, a context seen for the first time, and a column in
+ * the plan.
+ */
 const missBits = 12;
 const newBits = 5;
 const columnBits = 8;
 
-/** Every variable, and every field of those that are records or functions with few fields. */
+/**
+ * Returns a column for every variable, and for every field of a record, sequence or function that
+ * has few fields.
+ */
 export function candidateColumns(graph: StateGraph): StateColumn[] {
   const columns: StateColumn[] = [];
   const { store } = graph.values;
@@ -41,7 +48,7 @@ function keysOf(values: ValueTable, id: number): number[] {
   return Array.from({ length: count / 2 }, (_, i) => store.parts.items[start + 2 * i]!);
 }
 
-/** Columns by sample: the raw value numbers of some states. */
+/** The value IDs of every candidate column in a sample of states. */
 export class Sample {
   readonly size: number;
   readonly columns: readonly Int32Array[];
@@ -57,7 +64,10 @@ export class Sample {
     );
   }
 
-  /** The candidates that predict `outcomes` best, fewest first chosen. */
+  /**
+   * Returns the indexes of the candidate columns that best predict `outcomes`. Adds the best
+   * remaining column for as long as that lowers the estimated cost.
+   */
   choose(outcomes: Int32Array): number[] {
     const chosen: number[] = [];
     let groups = new Int32Array(this.size);
@@ -80,7 +90,10 @@ export class Sample {
     return chosen;
   }
 
-  /** What predicting each outcome by the last one of its group would cost. */
+  /**
+   * Estimates the cost in bits of predicting that each outcome equals the previous outcome of its
+   * group.
+   */
   private cost(groups: Int32Array, outcomes: Int32Array): number {
     const last = new Int32Array(this.size).fill(-1);
     let bits = 0;
@@ -95,7 +108,7 @@ export class Sample {
   }
 }
 
-/** Dense numbers, below the sample's size, for pairs of numbers. */
+/** Assigns dense IDs, all less than the sample size, to pairs of integers. */
 class PairNumbers {
   private readonly result: Int32Array<ArrayBuffer>;
   private readonly slots: Int32Array;

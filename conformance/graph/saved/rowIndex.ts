@@ -1,10 +1,13 @@
-/** Rows of numbers, each kept once under the number of its first appearance. */
+/**
+ * A hash table that interns fixed-width rows of integers, and numbers them in order of first
+ * appearance.
+ */
 import { Int32List } from '../../value/int32List.ts';
 
 export class RowIndex {
   readonly width: number;
   readonly rows = new Int32List(4096);
-  /** The row that `find` looks up and `load` fills. */
+  /** The working row, which `find` looks up and `load` fills. */
   readonly row: Int32Array;
   count = 0;
   private slots: Int32Array = new Int32Array(2048);
@@ -19,7 +22,7 @@ export class RowIndex {
     for (let i = 0; i < this.width; i++) this.row[i] = this.rows.items[start + i]!;
   }
 
-  /** The number of `row`; the next free one where it is new. */
+  /** Returns the index of `row`, and adds the row if it is new. */
   find(): number {
     const mask = this.slots.length - 1;
     let slot = this.hash(this.row, 0) & mask;

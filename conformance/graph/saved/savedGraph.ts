@@ -1,9 +1,14 @@
 /**
- * A state graph as a small file: for the cache, and for replay where there is no Java.
+ * The compact binary file format of a state graph, used by the cache and for replay on machines
+ * without Java.
  *
- * Layout: a mark with the format's version, the SHA-256 of all that follows, one line of JSON (the hash
- * of the spec and cfg, counts), and the streams, compressed. What must hold: the graph read is the graph
- * written, numbers and order included; a file that is damaged or of another format is a GraphError.
+ * A file consists of a magic string with the format version, the SHA-256 checksum of the rest, a
+ * one-line JSON header (the hash of the spec and cfg, and the counts), and the Brotli-compressed
+ * streams.
+ *
+ * Invariants:
+ * - A decoded graph equals the encoded one, including the numbering and order of nodes and edges.
+ * - A file that is corrupt or has another format causes a `GraphError`.
  */
 import { createHash } from 'node:crypto';
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
@@ -19,9 +24,12 @@ const digestBytes = 32;
 const streamBytesMax = 2 ** 30;
 
 interface EncodeOptions {
-  /** The content hash of the spec and cfg the graph was made from. */
+  /** The content hash of the spec and cfg from which the graph was generated. */
   readonly hash?: string | undefined;
-  /** `small` (the default) for files to keep, `fast` for the cache: larger, made in less time. */
+  /**
+   * `small` (the default) suits long-lived files. `fast` suits the cache: it encodes more quickly,
+   * but the file is larger.
+   */
   readonly effort?: 'small' | 'fast' | undefined;
 }
 
@@ -46,7 +54,7 @@ export function encodeGraph(graph: StateGraph, options: EncodeOptions = {}): Uin
   return Buffer.concat([mark, createHash('sha256').update(rest).digest(), rest]);
 }
 
-/** What a recording says of itself; throws where it is damaged. */
+/** Returns the header of a saved graph. Throws if the file is corrupt. */
 export function recordingHeader(bytes: Uint8Array): RecordingHeader {
   return open(bytes).header;
 }
@@ -75,12 +83,12 @@ export function decodeGraph(
 function open(bytes: Uint8Array): { header: RecordingHeader; body: Buffer } {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   if (!buffer.subarray(0, mark.length).equals(mark)) {
-    throw badRecording('it does not begin like one, or is of another version');
+    throw badRecording('its file signature is missing or has another format version');
   }
   const rest = buffer.subarray(mark.length + digestBytes);
   const digest = buffer.subarray(mark.length, mark.length + digestBytes);
   if (!createHash('sha256').update(rest).digest().equals(digest)) {
-    throw badRecording('its SHA-256 is not the one it names');
+    throw badRecording('its SHA-256 checksum does not match');
   }
   const end = rest.indexOf(10);
   return {
@@ -107,6 +115,6 @@ function parseHeader(text: string): RecordingHeader {
     throw badRecording('its header lacks a hash or a count');
   }
   if (nodeCount > 2 ** 28 || edgeCount > 2 ** 30)
-    throw badRecording('its header names absurd counts');
+    throw badRecording('the counts in its header are too large');
   return { hash, nodeCount, edgeCount, rawEdgeCount };
 }

@@ -1,6 +1,6 @@
 /**
- * The state graph of a recording's streams: the mirror of savedGraphWriter.ts, call by call. Every number
- * read is checked before it is used, so that a damaged recording ends in a GraphError.
+ * Decodes a state graph from the streams of a saved graph. It mirrors savedGraphWriter.ts call by
+ * call. Every number is validated before it is used, so a corrupt file causes a `GraphError`.
  */
 import { Int32List } from '../../value/int32List.ts';
 import { ValueTable } from '../../value/table.ts';
@@ -23,7 +23,7 @@ import {
 import { ValueChanges } from './valueChange.ts';
 import { ValueReader } from './valueCodec.ts';
 
-/** What a recording's header says of the graph. */
+/** The counts stored in the header of a saved graph. */
 export interface RecordedCounts {
   readonly nodeCount: number;
   readonly edgeCount: number;
@@ -48,7 +48,7 @@ class RecordingReader {
   private labelKnown: Set<number>[] = [];
   private rows = new RowIndex(0);
   private readonly parents = new Int32List();
-  /** The graph in the order it is read: nodes as met, edges by rank. */
+  /** The graph in coding order: nodes in order of discovery, and edges by label rank. */
   private readonly offsets = new Int32List();
   private readonly targets = new Int32List();
   private readonly labelAt = new Int32List();
@@ -77,13 +77,13 @@ class RecordingReader {
       this.rows.count !== this.counts.nodeCount ||
       this.targets.length !== this.counts.edgeCount
     ) {
-      throw badRecording('it holds another number of states or steps than it says');
+      throw badRecording('the number of states or steps differs from its header');
     }
     return this.ordered(variables, labels, initialCount);
   }
 
   private readLabels(head: ByteColumnReader): EdgeLabel[] {
-    // Some may be of no step: a small model has more names of steps than steps.
+    // Labels may be unused, so their count is not bounded by the number of edges.
     const count = head.getCount();
     this.labelSteps = Array.from({ length: count }, () => new Int32List(16));
     this.labelKnown = Array.from({ length: count }, () => new Set<number>());
@@ -97,11 +97,13 @@ class RecordingReader {
     });
   }
 
-  /** The number of the state in `rows.row`. */
+  /**
+   * Interns the state in `rows.row`, records its parent if it is new, and returns its node index.
+   */
   private meet(parent: number): number {
     const node = this.rows.find();
     if (node === this.parents.length) {
-      if (node >= this.counts.nodeCount) throw badRecording('it holds more states than it says');
+      if (node >= this.counts.nodeCount) throw badRecording('it has more states than its header declares');
       this.parents.push(parent);
     }
     return node;
@@ -137,7 +139,7 @@ class RecordingReader {
       const hash = predictions.countHash(rank);
       const count = this.getCount(counts, predictions, hash, parentAt - parentFrom);
       if (this.targets.length + count > this.counts.edgeCount) {
-        throw badRecording('it holds more steps than it says');
+        throw badRecording('it has more steps than its header declares');
       }
       for (let i = 0; i < count; i++) {
         const guess = parentFrom + i < parentAt ? this.stepAt.items[parentFrom + i]! : -1;
@@ -186,7 +188,7 @@ class RecordingReader {
     const predicted = last < 0 ? guess : last;
     const right = reader.right();
     const step = right ? predicted : this.getStepNumber(reader.column(last >= 0), label);
-    if (step < 0 || step >= this.stepParts.length) throw badRecording('a step is not known yet');
+    if (step < 0 || step >= this.stepParts.length) throw badRecording('a step is used before it is defined');
     if (!this.labelKnown[label]!.has(step)) {
       this.labelKnown[label]!.add(step);
       this.labelSteps[label]!.push(step);
@@ -209,7 +211,7 @@ class RecordingReader {
     return this.stepParts.length - 1;
   }
 
-  /** Gives nodes and edges the numbers they had. */
+  /** Builds the graph, restoring the original numbering of its nodes and edges. */
   private ordered(
     variables: readonly string[],
     labels: EdgeLabel[],
@@ -222,8 +224,8 @@ class RecordingReader {
       for (let i = 0; i < nodeCount; i++) nodes[i] = column.getBelow(nodeCount);
     const position = new Int32Array(nodeCount).fill(-1);
     nodes.forEach((node, i) => (position[node] = i));
-    if (position.includes(-1)) throw badRecording('two states have one number');
-    const places = this.places(column);
+    if (position.includes(-1)) throw badRecording('two states have the same number');
+    const places = this.readEdgePositions(column);
     const states = new Int32Array(nodeCount * this.rows.width);
     const edgeOffset = new Int32Array(nodeCount + 1);
     const edgeTarget = new Int32Array(edgeCount);
@@ -255,8 +257,11 @@ class RecordingReader {
     };
   }
 
-  /** Per edge as read: its place among its node's edges. */
-  private places(column: ByteColumnReader): Int32Array {
+  /**
+   * Returns, for each edge in coding order, its original position among the edges of its source
+   * node.
+   */
+  private readEdgePositions(column: ByteColumnReader): Int32Array {
     const places = new Int32Array(this.counts.edgeCount);
     const { nodeCount } = this.counts;
     for (let node = 0; node < nodeCount; node++) {
@@ -266,13 +271,13 @@ class RecordingReader {
     let node = 0;
     for (let jump = column.get(); jump !== 0; jump = column.get()) {
       node += jump - 1;
-      if (node >= nodeCount) throw badRecording('an order stands for a state that is not there');
+      if (node >= nodeCount) throw badRecording('an edge order refers to a state that does not exist');
       const from = this.offsets.items[node]!;
       const degree = this.offsets.items[node + 1]! - from;
       const taken = new Uint8Array(degree);
       for (let i = 0; i < degree; i++) {
         const place = column.getBelow(degree);
-        if (taken[place] === 1) throw badRecording('two steps of a state have one place');
+        if (taken[place] === 1) throw badRecording('two steps of a state have the same position');
         taken[place] = 1;
         places[from + i] = place;
       }

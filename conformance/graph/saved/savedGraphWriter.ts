@@ -1,7 +1,8 @@
 /**
- * A state graph as streams of what cannot be predicted. States are not stored but for the initial ones:
- * a step is stored as the change it makes, and most changes follow from what the same label did before
- * where the few columns it depends on had the same values.
+ * Encodes a state graph by predictive coding, storing only the mispredictions. Only initial states
+ * are stored in full, and each edge is stored as the changes that it makes. Most changes are
+ * predictable: a label usually does what it did the last time that the few columns it depends on
+ * had the same values.
  */
 import { ByteColumn } from './byteColumn.ts';
 import { candidateColumns, Sample } from './contextChoice.ts';
@@ -36,10 +37,13 @@ class RecordingWriter {
   private readonly values: ValueWriter;
   private readonly changes: ValueChanges;
   private readonly order: CodingOrder;
-  /** Per edge: the number of its step; a step is a list of (variable, change). */
+  /** The step number of each edge. A step is a list of (variable, change) pairs. */
   private readonly steps: Int32Array;
   private readonly stepParts: number[][] = [];
-  /** Steps the reader knows already, by number; and per label those it has seen there. */
+  /**
+   * Maps each step that has been written to the number that the reader gives it. The next field
+   * numbers those steps again within each label.
+   */
   private readonly writtenSteps = new Map<number, number>();
   private readonly labelSteps: Map<number, number>[];
 
@@ -58,12 +62,12 @@ class RecordingWriter {
     if (order.nodes.length !== graph.nodeCount) {
       throw new GraphError(
         'unreachable',
-        `${graph.nodeCount - order.nodes.length} states of the graph are reached from no initial state`,
+        `${graph.nodeCount - order.nodes.length} states of the graph are unreachable from the initial states`,
         'record whole graphs, as TLC explored them',
       );
     }
     this.writeLabels();
-    const plan = this.plan();
+    const plan = this.choosePlan();
     writePlan(plan, this.streams[headStream]!, (id) => this.values.put(id));
     this.writeInitial();
     this.writeSteps(plan);
@@ -120,7 +124,7 @@ class RecordingWriter {
     }
   }
 
-  private plan(): StepPlan {
+  private choosePlan(): StepPlan {
     const { graph, order } = this;
     const columns = candidateColumns(graph);
     const inner = order.nodes.filter((n) => graph.edgeOffset[n] !== graph.edgeOffset[n + 1]);
@@ -164,7 +168,10 @@ class RecordingWriter {
     steps.end();
   }
 
-  /** Beside the node's own steps run those of the node it was first met from: the guess in new contexts. */
+  /**
+   * Writes the edges of a node. It walks the parent node's edges in parallel, and uses them as the
+   * prediction in contexts that have not been seen before.
+   */
   private writeNode(
     node: number,
     predictions: Predictions,
@@ -220,7 +227,7 @@ class RecordingWriter {
     label: number,
   ): void {
     const last = predictions.last.get(hash);
-    // The reader numbers steps as it meets them: predictions are kept in its numbers.
+    // The reader numbers steps in the order in which it sees them, so predictions use its numbers.
     const known = this.writtenSteps.get(step) ?? -2;
     const guessed = guess < 0 ? -1 : this.writtenSteps.get(guess)!;
     const right = writer.right(last < 0 ? guessed : last, known);
@@ -229,7 +236,11 @@ class RecordingWriter {
     if (last !== number) predictions.last.set(hash, number);
   }
 
-  /** 0, or the step's number within its label plus 1; then 0 and the step itself, or its number plus 1. */
+  /**
+   * Writes the step's number within its label plus 1, if the label has used it before. Otherwise
+   * writes 0 and then the step's global number plus 1, or, if the step is new, another 0 and its
+   * definition.
+   */
   private putStepNumber(column: ByteColumn, step: number, label: number): number {
     let number = this.writtenSteps.get(step);
     const local = number === undefined ? undefined : this.labelSteps[label]!.get(number);
@@ -256,7 +267,9 @@ class RecordingWriter {
     if (!known.has(number)) known.set(number, known.size);
   }
 
-  /** What numbers the graph gives its nodes, and in what order a node's edges come, where that differs. */
+  /**
+   * Writes the graph's node numbering and edge order wherever they differ from the coding order.
+   */
   private writeOrder(): void {
     const { graph, order } = this;
     const column = this.streams[orderStream]!;
@@ -280,13 +293,16 @@ function isConstant(outcomes: Int32Array): boolean {
   return outcomes.every((outcome) => outcome === outcomes[0]);
 }
 
-/** Up to `size` neighbours from the middle: what predicts well there repeats nearby. */
+/**
+ * Returns up to `size` consecutive items from the middle. The sample is contiguous because
+ * predictions rely on repetition among nearby states.
+ */
 function window(of: readonly number[], size: number): number[] {
   const from = Math.max(0, Math.floor((of.length - size) / 2));
   return of.slice(from, from + size);
 }
 
-/** Only the columns that some choice uses, renumbered. */
+/** Builds a plan that contains only the columns that some context uses, renumbered. */
 function compact(
   columns: StepPlan['columns'],
   leaf: readonly number[],

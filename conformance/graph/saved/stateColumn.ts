@@ -1,7 +1,8 @@
 /**
- * What a step may depend on: a variable, or one field of a variable that is a record or a function.
- * A context is a choice of such columns; its hash is the same in the encoder's table and the decoder's,
- * because values are numbered here by first sight.
+ * State columns, from which the saved graph format predicts steps. A column is a variable, or one
+ * field of a variable that is a record or a function. A context is the values of a chosen set of
+ * columns. The encoder and the decoder compute the same hash for a context although their value
+ * tables differ, because values are renumbered here in order of first appearance.
  */
 import { Int32List } from '../../value/int32List.ts';
 import type { ValueTable } from '../../value/table.ts';
@@ -9,11 +10,14 @@ import { FUNCTION, RECORD, SEQUENCE } from '../../value/valueStore.ts';
 
 export interface StateColumn {
   readonly variable: number;
-  /** The number of the field's name, or argument; -1 for the whole variable. */
+  /** The value ID of the field name or function argument, or -1 for the whole variable. */
   readonly key: number;
 }
 
-/** The part of `id` under `key`: a record's field, a function's or sequence's result; -1 where none is. */
+/**
+ * Looks up `key` in the record, function or sequence `id`. Returns the value ID of the result, or
+ * -1 if there is none.
+ */
 export function partUnder(values: ValueTable, id: number, key: number): number {
   const { store } = values;
   const kind = store.kinds[id];
@@ -24,7 +28,8 @@ export function partUnder(values: ValueTable, id: number, key: number): number {
     const { names } = store.shapes.shapes[store.extras.items[id]!]!;
     position = names.indexOf(store.forms[key] as string);
   } else if (kind === SEQUENCE && store.kinds[key]! < SEQUENCE) {
-    // Keys that have parts get their forms when somebody asks: writer and reader would not agree on them.
+    // Only scalar keys are used as indexes. The JavaScript form of a composite key is built lazily,
+    // so the writer and the reader could disagree on it.
     position = Number(store.forms[key]) - 1;
   } else if (kind === FUNCTION) {
     for (let i = 0; i < count; i += 2) if (store.parts.items[start + i] === key) position = i + 1;
@@ -32,9 +37,9 @@ export function partUnder(values: ValueTable, id: number, key: number): number {
   return position >= 0 && position < count ? store.parts.items[start + position]! : -1;
 }
 
-/** The columns' values in one state after another. */
+/** Extracts the values of a list of columns from one state at a time. */
 export class StateColumns {
-  /** Of the state loaded last: one number per column, equal for equal values. */
+  /** One number per column of the most recently loaded state. Equal values have equal numbers. */
   readonly current: Int32Array;
   private readonly values: ValueTable;
   private readonly columns: readonly StateColumn[];
@@ -53,7 +58,7 @@ export class StateColumns {
     for (let c = 0; c < this.columns.length; c++) {
       const { variable, key } = this.columns[c]!;
       const id = states[start + variable]!;
-      this.current[c] = key < 0 ? this.number(id) : this.partNumber(c, id, key);
+      this.current[c] = key < 0 ? this.valueNumber(id) : this.partNumber(c, id, key);
     }
   }
 
@@ -61,13 +66,13 @@ export class StateColumns {
     let number = this.parts[c]!.get(id);
     if (number === undefined) {
       const part = partUnder(this.values, id, key);
-      number = part < 0 ? 0 : this.number(part);
+      number = part < 0 ? 0 : this.valueNumber(part);
       this.parts[c]!.set(id, number);
     }
     return number;
   }
 
-  private number(id: number): number {
+  private valueNumber(id: number): number {
     const { seen } = this;
     if (id >= seen.length) {
       seen.reserve(id + 1 - seen.length);
@@ -78,7 +83,7 @@ export class StateColumns {
     return seen.items[id]!;
   }
 
-  /** A hash of the chosen columns in the state loaded last. */
+  /** Hashes the chosen columns of the most recently loaded state. */
   hash(chosen: readonly number[], seed: number): number {
     let hash = Math.imul(seed + 1, 0x9e3779b1);
     for (let i = 0; i < chosen.length; i++) {
@@ -89,7 +94,10 @@ export class StateColumns {
   }
 }
 
-/** What was seen last in a context. It forgets: contexts share places, and a check tells them apart. */
+/**
+ * A direct-mapped cache of the last outcome in each context. Contexts that share a slot evict each
+ * other, and the stored hash tells them apart.
+ */
 export class LastSeen {
   private readonly checks: Int32Array;
   private readonly values: Int32Array;
@@ -101,7 +109,7 @@ export class LastSeen {
     this.mask = 2 ** bits - 1;
   }
 
-  /** -1 where the context is new. */
+  /** Returns the last outcome, or -1 if the context is not in the cache. */
   get(hash: number): number {
     const slot = hash & this.mask;
     return this.checks[slot] === hash ? this.values[slot]! : -1;

@@ -1,7 +1,7 @@
 /**
- * The shared half of writing and reading a recording: the plan (which columns predict what), the
- * predictions themselves, and the streams they go to. Writer and reader make the same calls in the same
- * order; only what a prediction got wrong is stored.
+ * The code that the writer and the reader of a saved graph share: the plan (which columns predict
+ * which outcome), the predictions, and the layout of the streams. The writer and the reader make
+ * the same calls in the same order, so only mispredicted outcomes need to be stored.
  */
 import type { ValueTable } from '../../value/table.ts';
 import type { ByteColumn } from './byteColumn.ts';
@@ -10,9 +10,12 @@ import { LastSeen, StateColumns, type StateColumn } from './stateColumn.ts';
 
 export interface StepPlan {
   readonly columns: readonly StateColumn[];
-  /** What tells a state without steps. */
+  /** The columns that predict whether a state has no outgoing edges. */
   readonly leaf: readonly number[];
-  /** Per label, in coding order: what tells how many steps it has, and what they change. */
+  /**
+   * For each label, in coding order: the columns that predict its number of edges (`count`) and the
+   * changes that they make (`step`).
+   */
   readonly labels: readonly LabelPlan[];
 }
 
@@ -22,13 +25,19 @@ export interface LabelPlan {
   readonly step: readonly number[];
 }
 
-/** The streams of a recording, in their order. */
+/**
+ * The number of streams in a saved graph, and their indexes. Counts and steps each use three
+ * consecutive streams.
+ */
 export const streamCount = 10;
 export const [valueStream, changeStream, headStream, orderStream] = [0, 1, 2, 3] as const;
 export const countStreams = 4;
 export const stepStreams = 7;
 
-/** Enough places that a context is rarely forgotten; more would only cost memory. */
+/**
+ * Bounds on log2 of the number of cache slots. With this many, a context is rarely evicted, and
+ * more would only cost memory.
+ */
 const placeBitsMin = 10;
 const placeBitsMax = 21;
 
@@ -58,7 +67,10 @@ export class Predictions {
   }
 }
 
-/** Three streams: how many right predictions between wrong ones, the outcomes in known and in new contexts. */
+/**
+ * Writes outcomes to three streams: the lengths of the runs of correct predictions, the
+ * mispredicted outcomes in known contexts, and those in new contexts.
+ */
 export class OutcomeWriter {
   private readonly gaps: ByteColumn;
   private readonly known: ByteColumn;
@@ -71,7 +83,10 @@ export class OutcomeWriter {
     this.fresh = streams[first + 2]!;
   }
 
-  /** True where the prediction was right, and nothing else need be written. */
+  /**
+   * Records a prediction. Returns true if it was correct, in which case the caller writes nothing
+   * else.
+   */
   right(predicted: number, outcome: number): boolean {
     if (predicted === outcome) {
       this.run++;
@@ -152,7 +167,7 @@ export function readPlan(
   const getColumns = (): number[] =>
     Array.from({ length: head.getBelow(columns.length + 1) }, () => head.getBelow(columns.length));
   const leaf = getColumns();
-  if (head.get() !== labels) throw badRecording('its plan has other labels');
+  if (head.get() !== labels) throw badRecording('its plan has the wrong number of labels');
   const plans = Array.from({ length: labels }, () => {
     const label = head.getBelow(labels);
     return { label, count: getColumns(), step: getColumns() };

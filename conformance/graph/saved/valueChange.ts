@@ -1,7 +1,7 @@
 /**
- * How a value changes into another, in terms that are the same for many values: a set gains an
- * element, a sequence an entry, a record changes in one field. Steps of a protocol change little, so
- * few changes stand for very many values.
+ * Structural diffs between TLA+ values, such as "add an element to a set", "append to a sequence"
+ * or "change one field of a record". The steps of a protocol change little, so a few distinct diffs
+ * cover very many pairs of values.
  */
 import { Int32List } from '../../value/int32List.ts';
 import type { ValueTable } from '../../value/table.ts';
@@ -9,7 +9,14 @@ import { depthMax, FUNCTION, RECORD, SEQUENCE, SET } from '../../value/valueStor
 import { badRecording, type ByteColumn, type ByteColumnReader } from './byteColumn.ts';
 import type { ValueReader, ValueWriter } from './valueCodec.ts';
 
-/** REPLACE v · ELEMENTS added…, -1, removed… · APPEND v · PARTS (position, change)… · KEYS (key, change)… */
+/**
+ * The kinds of change, and their operands:
+ * - REPLACE: the new value.
+ * - ELEMENTS: the elements added to a set, then -1, then the elements removed.
+ * - APPEND: the value appended to a sequence.
+ * - PARTS: (position, change) pairs for a sequence or record.
+ * - KEYS: (key, change) pairs for a function.
+ */
 const REPLACE = 0;
 const ELEMENTS = 1;
 const APPEND = 2;
@@ -28,7 +35,7 @@ export class ValueChanges {
     this.values = values;
   }
 
-  /** The number of the change from one value to another. */
+  /** Returns the ID of the change that turns the value `from` into the value `to`. */
   between(from: number, to: number): number {
     const key = from * 2 ** 26 + to;
     let change = this.between_.get(key);
@@ -39,7 +46,7 @@ export class ValueChanges {
     return change;
   }
 
-  /** The value that `change` makes of `from`. */
+  /** Applies `change` to the value `from`, and returns the ID of the result. */
   apply(from: number, change: number): number {
     const key = from * 2 ** 26 + change;
     let to = this.applied.get(key);
@@ -110,7 +117,7 @@ export class ValueChanges {
     return this.add(KEYS, operands);
   }
 
-  /** Both are sorted by number. */
+  /** Diffs two sets. Both must be sorted by value ID. */
   private elements(before: Int32Array, after: Int32Array, replace: readonly number[]): number {
     const added: number[] = [];
     const removed: number[] = [];
@@ -147,7 +154,7 @@ export class ValueChanges {
       for (let i = 0; i < operands.length; i += 2) {
         const position = operands[i]!;
         if (position >= before.length)
-          throw badRecording('a change names a part that is not there');
+          throw badRecording('a change refers to a position that does not exist');
         before[position] = this.apply(before[position]!, operands[i + 1]!);
       }
     } else if (kind === KEYS && fromKind === FUNCTION) {
@@ -155,14 +162,14 @@ export class ValueChanges {
         const at = keyAt(operands, before[i]!);
         if (at >= 0) before[i + 1] = this.apply(before[i + 1]!, operands[at + 1]!);
       }
-    } else throw badRecording('a change does not fit its value');
+    } else throw badRecording('a change does not match the type of its value');
     for (const id of before) store.push(id);
     if (fromKind === SEQUENCE) return store.finishSequence(base);
     if (fromKind === FUNCTION) return store.finishFunction(base);
     return store.finishRecord(base, store.shapes.shapes[store.extras.items[from]!]!);
   }
 
-  /** Writes the change, the changes inside it included. */
+  /** Writes a change, including its nested changes. */
   write(change: number, column: ByteColumn, values: ValueWriter): void {
     const kind = this.kinds[change]!;
     const operands = this.operands[change]!;

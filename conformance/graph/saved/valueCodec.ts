@@ -1,6 +1,7 @@
 /**
- * Values as bytes. Each value stands once, where it is first used, parts first used inside it; later
- * uses name it by its number of first use. Both sides number alike, whatever their tables.
+ * Encodes and decodes the TLA+ values of a saved graph. A value is written in full at its first
+ * use, together with any of its parts that are new. Later uses are back-references by order of
+ * first use, so the writer and the reader agree on them although their value tables differ.
  */
 import { Int32List } from '../../value/int32List.ts';
 import type { ValueTable } from '../../value/table.ts';
@@ -18,7 +19,7 @@ import {
 } from '../../value/valueStore.ts';
 import { badRecording, type ByteColumn, type ByteColumnReader } from './byteColumn.ts';
 
-/** Marks an integer that is no safe number; the other kinds are ValueStore's. */
+/** The tag of an integer outside the safe range. The other tags are the kinds of `ValueStore`. */
 const bigKind = 8;
 
 export class ValueWriter {
@@ -31,7 +32,10 @@ export class ValueWriter {
     this.column = column;
   }
 
-  /** Writes a use of the value: 0 and the value itself the first time, else its number plus 1. */
+  /**
+   * Writes 0 and the value itself on its first use, and afterwards its back-reference number plus
+   * 1.
+   */
   put(id: number): void {
     const known = this.numbers.get(id);
     if (known !== undefined) {
@@ -56,7 +60,10 @@ export class ValueWriter {
     this.numbers.set(id, this.numbers.size);
   }
 
-  /** The double of the largest safe numbers is not safe: sign and size stand apart. */
+  /**
+   * Writes the sign and the magnitude separately, because zigzag encoding would double the largest
+   * safe integers beyond the safe range.
+   */
   private putInteger(value: number): void {
     this.column.put(value < 0 ? 1 : 0);
     this.column.put(Math.abs(value));

@@ -1,11 +1,12 @@
 /**
- * Traces in the Informal Trace Format: what Apalache and Quint write, and the file a counterexample
- * or a failing replay is kept in. Actions and arguments of ours stand under each state's `#meta`;
- * Quint's `mbt::actionTaken` and `mbt::nondetPicks` are read as such, and so is Apalache's encoding of
- * a temporal property.
+ * Reads and writes traces in the Informal Trace Format (ITF), which Apalache and Quint write and in
+ * which Bisim saves counterexamples and failed replays. Bisim stores the action and its arguments
+ * in each state's `#meta`. The reader also understands Quint's `mbt::actionTaken` and
+ * `mbt::nondetPicks`, and Apalache's encoding of temporal properties.
  *
- * What must hold: a trace that was written reads back as the same states and steps; a file that is
- * no trace is a GraphError that says where.
+ * Invariants:
+ * - A written trace reads back with the same states and steps.
+ * - An invalid file causes a `GraphError` that gives the location of the problem.
  */
 import type { Json } from '../../value/exactJson.ts';
 import { ValueTable } from '../../value/table.ts';
@@ -57,12 +58,15 @@ export function writeItf(trace: Trace, o: TraceFacts = {}): string {
   ].join('\n');
 }
 
-/** The parts of a state that all forms of trace files write. */
+/** Formats the JSON fragments that the ITF and NDJSON formats share. */
 interface StepsWriter {
   readonly modelValues: readonly string[];
-  /** `"x":1,"y":2` of state k. */
+  /** Formats the variables of state k, as in `"x":1,"y":2`. */
   fields(k: number): string;
-  /** `"action":"A","args":{…}` of the step to state k; undefined where the trace does not tell. */
+  /**
+   * Formats the step that leads to state k, as in `"action":"A","args":{…}`. Returns undefined if
+   * the trace has no label for it.
+   */
   step(k: number): string | undefined;
 }
 
@@ -100,9 +104,9 @@ export function readItf(text: string, o: ReadTraceOptions = {}): NamedTrace {
   const { file } = o;
   if (text.trim() === '') refuseTrace(file, 'the file is empty', { code: 'no-states' });
   if (text.length > traceCharsMax) refuseTrace(file, 'the file is too large for a trace');
-  const json = fieldsOf(parseExactJson(text, file)) ?? refuseTrace(file, 'no JSON object');
+  const json = fieldsOf(parseExactJson(text, file)) ?? refuseTrace(file, 'not a JSON object');
   const { states, loop } = json;
-  if (!Array.isArray(states)) return refuseTrace(file, 'it has no list "states"');
+  if (!Array.isArray(states)) return refuseTrace(file, 'it has no "states" array');
   if (states.length === 0) refuseTrace(file, 'the trace has no states', { code: 'no-states' });
   const meta = fieldsOf(json['#meta']) ?? {};
   const rows = states.map(
@@ -123,13 +127,16 @@ export function fieldsOf(json: Json | undefined): Fields | undefined {
   return isFields ? json : undefined;
 }
 
-/** What the file says of itself as text. */
+/** Returns the string-valued entries of a file's metadata. */
 export function factsOf(meta: Fields): Record<string, string> {
   const texts = Object.entries(meta).filter((each) => typeof each[1] === 'string');
   return Object.fromEntries(texts as [string, string][]);
 }
 
-/** The names of the file's variables; Quint lists its own bookkeeping among them, and twice. */
+/**
+ * Returns the names of the file's variables. Quint also lists its bookkeeping variables, and lists
+ * them twice, so these are removed.
+ */
 function variablesOf(json: Fields, first: Fields, file: string | undefined): string[] {
   const listed = json.vars === undefined ? [] : textsOf(json.vars);
   if (listed === undefined) return refuseTrace(file, '"vars" is not a list of names');
@@ -145,7 +152,7 @@ export function textsOf(json: Json | undefined): string[] | undefined {
   return texts.length === json.length ? texts : undefined;
 }
 
-/** `spec::module::x` as the spec says it, unless two variables end alike. */
+/** Shortens `spec::module::x` to `x`, unless two variables would then have the same name. */
 function shortNames(names: readonly string[]): readonly string[] {
   const short = names.map((name) =>
     name.slice(name.lastIndexOf('::') + (name.includes('::') ? 2 : 1)),
@@ -162,14 +169,14 @@ function stepOf(reader: StatesReader, at: string, row: Fields): NamedStep | unde
   if (typeof taken !== 'string' || taken === '') return undefined;
   const picks = Object.entries(fieldsOf(row[nondetPicks]) ?? {}).flatMap(([name, pick]) => {
     const { tag, value } = fieldsOf(pick) ?? {};
-    // Picks of other actions are None.
+    // The picks that belong to other actions are `None`.
     return tag === 'Some' && value !== undefined ? [[name, value] as const] : [];
   });
   const action = taken.slice(taken.lastIndexOf(':') + 1);
   return { ...reader.step(at, action, Object.fromEntries(picks)), hasPicks: true };
 }
 
-/** Collects the states of one trace; used by every form of trace files. */
+/** Collects the states of one trace. The ITF and NDJSON readers both use it. */
 export class StatesReader {
   length = 0;
   private readonly o: ReadTraceOptions;
@@ -180,7 +187,7 @@ export class StatesReader {
   private readonly rows: number[] = [];
   private readonly named: (NamedStep | undefined)[] = [];
 
-  /** `names`: the variables as the file calls them. */
+  /** `names` are the variable names as they appear in the file. */
   constructor(names: readonly string[], meta: Fields, o: ReadTraceOptions) {
     const short = shortNames(names);
     this.o = o;
@@ -191,13 +198,13 @@ export class StatesReader {
     this.reader = new ItfValueReader(this.values, new Set([...listed, ...(o.modelValues ?? [])]));
   }
 
-  /** `at` says in errors where the state stands. */
+  /** Appends a state. `at` is its location in the file, for error messages. */
   state(at: string, fields: Fields, step: NamedStep | undefined): void {
     for (const name of this.names) {
       if (!Object.hasOwn(fields, name)) {
         refuseTrace(this.o.file, `${at} has no value for ${name}`, { code: 'variables' });
       }
-      this.rows.push(this.id(`${at}[${JSON.stringify(name)}]`, fields[name]));
+      this.rows.push(this.internValue(`${at}[${JSON.stringify(name)}]`, fields[name]));
     }
     if (this.length > 0) this.named.push(step);
     this.length++;
@@ -208,22 +215,25 @@ export class StatesReader {
     return names.every((_, i) => rows[one * names.length + i] === rows[other * names.length + i]);
   }
 
-  /** The step of an action and its arguments, by name or as a list. */
+  /** Parses an action with its arguments, which are either an object or a list. */
   step(at: string, action: string, args: Json | undefined): NamedStep {
     const isGiven = args === undefined || typeof args === 'object';
     const entries = isGiven
       ? Object.entries(args ?? {})
-      : refuseTrace(this.o.file, `${at}: no args`);
+      : refuseTrace(this.o.file, `${at}: "args" must be an object or a list`);
     const known = ownNames(this.o.parameterNames, action);
     const names = Array.isArray(args) && known?.length === args.length ? known : undefined;
     const read = entries.map(([name, value], i): [string, TlaValue] => {
-      const id = this.id(`${at}.args[${JSON.stringify(name)}]`, value);
+      const id = this.internValue(`${at}.args[${JSON.stringify(name)}]`, value);
       return [names?.[i] ?? name, this.values.value(id)];
     });
     return { action, args: new Map(read) };
   }
 
-  /** A constant may be infinite, and the states are usable without it. */
+  /**
+   * Parses a constant, or returns undefined if that fails. A constant may be an infinite set, and
+   * the states are usable without it.
+   */
   param(json: Json | undefined): TlaValue | undefined {
     if (fieldsOf(json)?.['#unserializable'] !== undefined) return undefined;
     try {
@@ -234,7 +244,7 @@ export class StatesReader {
     }
   }
 
-  private id(at: string, json: Json | undefined): number {
+  private internValue(at: string, json: Json | undefined): number {
     try {
       return this.reader.id(json);
     } catch (error) {
@@ -250,7 +260,7 @@ export class StatesReader {
     if (loop !== undefined && !isLoop) {
       return refuseTrace(
         this.o.file,
-        `the loop begins at ${JSON.stringify(loop)}, no state of the trace`,
+        `the loop begins at ${JSON.stringify(loop)}, which is not a state of the trace`,
       );
     }
     return {
@@ -286,7 +296,10 @@ function isAddedVariable(name: string, state: State): boolean {
   return !isOfSpec;
 }
 
-/** The state that follows the last one, if that is the one the loop began after. */
+/**
+ * Decodes Apalache's loop encoding. Returns the index of the first state inside the loop, provided
+ * that the last state equals the state before it.
+ */
 function encodedLoop(
   states: readonly State[],
   isSame: (one: number, other: number) => boolean,

@@ -1,10 +1,13 @@
 /**
- * TLA+ values in the JSON of the Informal Trace Format (Apalache's ADR-015): lists, records, `#tup`,
- * `#set`, `#map`, `#bigint`, `#unserializable`.
+ * Converts TLA+ values to and from the JSON of the Informal Trace Format (Apalache's ADR-015):
+ * lists, records, `#tup`, `#set`, `#map`, `#bigint` and `#unserializable`.
  *
- * What must hold: what is written reads back as the equal value, whatever it is; equal values have
- * equal texts. ITF has no model values: they are strings whose names the file lists, or
- * `{"#unserializable": "a1"}` where the trace holds the string "a1" too.
+ * ITF has no model values. They are written as strings that the file lists in its metadata, or as
+ * `{"#unserializable": "a1"}` if the trace also contains the string "a1".
+ *
+ * Invariants:
+ * - Every written value reads back as an equal value.
+ * - Equal values have the same text.
  */
 import { pairsOf, sortedParts } from '../../value/format.ts';
 import { digitsMax } from '../../value/parser.ts';
@@ -24,7 +27,7 @@ import {
 } from '../../value/valueStore.ts';
 import type { Json } from '../../value/exactJson.ts';
 
-/** A part of a JSON value that is no TLA+ value; `at` is the way to it. */
+/** Thrown when part of a JSON value is not a TLA+ value. `at` is the path to that part. */
 export class ItfValueError extends Error {
   override readonly name = 'ItfValueError';
   readonly at: string;
@@ -38,7 +41,7 @@ export class ItfValueError extends Error {
 /** ITF requires `#bigint` for every integer. NDJSON traces use JSON numbers where those are exact. */
 export type IntegerForm = 'bigint' | 'number';
 
-/** Writes the values of one table. */
+/** Formats values from one `ValueTable` as ITF. */
 export class ItfValueWriter {
   /** The model values that are written as strings. */
   readonly modelValues: readonly string[];
@@ -47,7 +50,7 @@ export class ItfValueWriter {
   private readonly texts = new Map<number, string>();
   private readonly asStrings: ReadonlySet<string>;
 
-  /** `ids`: all values that will be written. */
+  /** `ids` must include every value that will be written. */
   constructor(values: ValueTable, ids: Iterable<number>, integers: IntegerForm) {
     this.integers = integers;
     this.store = values.store;
@@ -82,7 +85,8 @@ export class ItfValueWriter {
     if (kind !== RECORD) return `{"#set":[${texts.join(',')}]}`;
     const names = store.namesOf(id);
     const fields = names.map((name, i): [string, string] => [JSON.stringify(name), texts[i]!]);
-    // TLC has one value for both, ITF has two: what cannot name a field (`n-1`, `#set`) is a function's argument.
+    // TLC treats a record and a function on strings as the same value, but ITF distinguishes them.
+    // A value with a key that is not an identifier (`n-1`, `#set`) is written as a function.
     return names.every((name) => identifier.test(name))
       ? `{${fields.map(([name, text]) => `${name}:${text}`).join(',')}}`
       : mapText(fields);
@@ -97,7 +101,7 @@ export class ItfValueWriter {
 const mapText = (pairs: readonly [string, string][]): string =>
   `{"#map":[${pairs.map(([key, value]) => `[${key},${value}]`).join(',')}]}`;
 
-/** All strings and model values inside the values. */
+/** Collects all strings and model values that occur in the given values. */
 function namesIn(
   store: ValueStore,
   ids: Iterable<number>,
@@ -117,22 +121,25 @@ function namesIn(
   return { strings, models };
 }
 
-/** Reads values, of other tools too, into one table. */
+/** Parses ITF values, including those that other tools wrote, into one `ValueTable`. */
 export class ItfValueReader {
   private readonly values: ValueTable;
   private readonly store: ValueStore;
   private readonly modelValues: ReadonlySet<string>;
-  /** Where in the value the reader stands. */
+  /** The path from the root of the value to the current position, for error messages. */
   private readonly way: (string | number)[] = [];
 
-  /** `modelValues`: strings that mean model values. */
+  /** `modelValues` are the strings to read as model values. */
   constructor(values: ValueTable, modelValues: ReadonlySet<string>) {
     this.values = values;
     this.store = values.store;
     this.modelValues = modelValues;
   }
 
-  /** The number of the value. Throws ItfValueError where the JSON is no value. */
+  /**
+   * Interns a JSON value and returns its ID. Throws `ItfValueError` if it is not a valid TLA+
+   * value.
+   */
   id(json: Json | undefined): number {
     this.way.length = 0;
     try {
@@ -156,7 +163,7 @@ export class ItfValueReader {
   private value(json: Json | undefined, depth: number): number {
     if (depth > depthMax) this.fail(`the value is nested deeper than ${depthMax}`);
     if (typeof json === 'boolean') return json ? this.store.trueId : this.store.falseId;
-    if (typeof json === 'string') return this.text(json);
+    if (typeof json === 'string') return this.parseString(json);
     if (typeof json === 'number') {
       return Number.isSafeInteger(json)
         ? this.store.integer(json + 0)
@@ -173,9 +180,9 @@ export class ItfValueReader {
     return id;
   }
 
-  private text(text: string): number {
+  private parseString(text: string): number {
     if (this.modelValues.has(text)) return this.store.model(modelValue(text));
-    // Apalache marks its uninterpreted constants by their type.
+    // Apalache appends the type to an uninterpreted constant, as in `a1_OF_ACCEPTOR`.
     const name = /^(\w+)_OF_\w+$/.exec(text)?.[1];
     return name !== undefined && this.modelValues.has(name)
       ? this.store.model(modelValue(name))
@@ -247,7 +254,7 @@ export class ItfValueReader {
     return this.store.integer(Number.isSafeInteger(number) ? number + 0 : BigInt(text));
   }
 
-  /** What another tool could only print: a model value, or TLA+ text. */
+  /** Parses the text of an `#unserializable`, which is a model value or a TLA+ literal. */
   private printed(content: Json | undefined): number {
     if (typeof content !== 'string') return this.fail('expected text');
     const { stackTop } = this.store;

@@ -1,8 +1,11 @@
 /**
- * Traces as lines of JSON, for streams and for `jq`: a head that names the variables, then a state a
- * line with the action that led there. Values are as in ITF. Traces may stand one after the other.
+ * Reads and writes traces as newline-delimited JSON, which suits streams and `jq`. A header line
+ * names the variables, and each further line holds a state and the action that led to it. Values
+ * are encoded as in ITF. A file may contain several traces in sequence.
  *
- * What must hold: what was written reads back; a last line that was cut short is an error.
+ * Invariants:
+ * - A written trace reads back unchanged.
+ * - A truncated last line is an error.
  */
 import { fieldsOf, factsOf, StatesReader, stepsWriter, textsOf } from './itf.ts';
 import type { Json } from '../../value/exactJson.ts';
@@ -62,7 +65,7 @@ export function readNdjsonTraces(text: string, o: ReadTraceOptions = {}): NamedT
     } else if (open === undefined) {
       return refuseTrace(o.file, `${at}: a state appears before the line with the variables`);
     } else {
-      open.state(fields, at);
+      open.addState(fields, at);
     }
   }
   if (open === undefined) {
@@ -71,7 +74,10 @@ export function readNdjsonTraces(text: string, o: ReadTraceOptions = {}): NamedT
   return [...traces, open.finish()];
 }
 
-/** A line that does not end in a newline may have been cut short by a crash: say so. */
+/**
+ * Parses a line. An invalid last line without a newline is reported as truncated, because its
+ * writer may have crashed.
+ */
 function readLine(line: string, at: string, isLast: boolean, o: ReadTraceOptions): Json {
   try {
     return parseExactJson(line, o.file, `${at}: `);
@@ -107,7 +113,7 @@ class OpenTrace {
     this.o = o;
   }
 
-  state(fields: Fields, at: string): void {
+  addState(fields: Fields, at: string): void {
     const { reader } = this;
     const state = fieldsOf(fields.state) ?? refuseTrace(this.o.file, `${at} has no "state"`);
     const { action, args, index } = fields;

@@ -1,9 +1,11 @@
 /**
- * Reads the traces that TLC's `-simulate file=` writes: `STATE_k ==` blocks, values as TLC prints them.
+ * Reads the traces that TLC's `-simulate file=` writes, which consist of `STATE_k ==` blocks with
+ * values as TLC prints them.
  *
- * TLC 1.7.x writes no action names there. A generated module may carry an auxiliary variable that
- * holds <<action, <<arguments>>>> of the step taken; it is taken out of the states and becomes labels.
- * One reader serves many files and knows the values of earlier ones by their bytes.
+ * TLC 1.7.x writes no action names there. A generated module may therefore add an auxiliary
+ * variable that holds <<action, <<arguments>>>> for the last step. The reader removes that variable
+ * from the states and turns it into labels. One reader can parse many files, and caches parsed
+ * values by their bytes.
  */
 import { ByteMemo, hashBytes } from '../../value/byteMemo.ts';
 import { Int32List } from '../../value/int32List.ts';
@@ -27,7 +29,9 @@ export interface Trace {
 
 export interface SimulationOptions {
   readonly values?: ValueTable | undefined;
-  /** The order of the columns, without the auxiliary variable; the first file's order if not given. */
+  /**
+   * The order of the columns, without the auxiliary variable. Default: the order in the first file.
+   */
   readonly variables?: readonly string[] | undefined;
   /** The variable that holds <<action, arguments>> of the last step. */
   readonly actionVariable?: string | undefined;
@@ -41,7 +45,7 @@ export class SimulationReader {
   private readonly actionVariable: string | undefined;
   private variables: readonly string[] | undefined;
   private readonly slices = new ByteMemo(sliceBytesMax);
-  private readonly known = new Map<number, EdgeLabel>();
+  private readonly labelCache = new Map<number, EdgeLabel>();
 
   constructor(options: SimulationOptions = {}) {
     this.values = options.values ?? new ValueTable();
@@ -49,7 +53,7 @@ export class SimulationReader {
     this.actionVariable = options.actionVariable;
   }
 
-  /** The trace of one file. Throws GraphError where the file is not whole. */
+  /** Parses the trace in one file. Throws `GraphError` if the file is incomplete. */
   read(bytes: Uint8Array): Trace {
     const rows = new Int32List(256);
     const steps: (EdgeLabel | undefined)[] = [];
@@ -82,7 +86,10 @@ export class SimulationReader {
     };
   }
 
-  /** Reads the conjuncts from `at` up to a blank line. */
+  /**
+   * Parses the conjuncts of one state, from `at` up to a blank line, and returns the position after
+   * them.
+   */
   private state(
     bytes: Uint8Array,
     at: number,
@@ -99,10 +106,10 @@ export class SimulationReader {
       if (match === null) this.fail(`a line begins with ${JSON.stringify(head.slice(0, 80))}`);
       const start = equals + 2;
       at = valueEnd(bytes, start);
-      const id = this.value(bytes, start, at);
+      const id = this.internValue(bytes, start, at);
       at++;
       if (match[1] === this.actionVariable) {
-        label = this.label(id);
+        label = this.parseLabel(id);
         continue;
       }
       names.push(match[1]!);
@@ -132,7 +139,7 @@ export class SimulationReader {
     for (const position of positions) rows.push(ids[position]!);
   }
 
-  private value(bytes: Uint8Array, start: number, end: number): number {
+  private internValue(bytes: Uint8Array, start: number, end: number): number {
     const hash = hashBytes(bytes, start, end);
     const known = this.slices.get(bytes, start, end, hash);
     if (known >= 0) return known;
@@ -151,9 +158,9 @@ export class SimulationReader {
     }
   }
 
-  /** <<"Action">> or <<"Action", <<arguments>>>>. */
-  private label(id: number): EdgeLabel {
-    const known = this.known.get(id);
+  /** Parses a label of the form <<"Action">> or <<"Action", <<arguments>>>>. */
+  private parseLabel(id: number): EdgeLabel {
+    const known = this.labelCache.get(id);
     if (known !== undefined) return known;
     const value = this.values.value(id);
     const [action, args = []] = Array.isArray(value) ? (value as readonly TlaValue[]) : [];
@@ -163,7 +170,7 @@ export class SimulationReader {
       );
     }
     const label: EdgeLabel = Object.freeze({ action, args: args as readonly TlaValue[] });
-    this.known.set(id, label);
+    this.labelCache.set(id, label);
     return label;
   }
 
@@ -172,7 +179,10 @@ export class SimulationReader {
   }
 }
 
-/** The action's name alone, as newer versions of TLC write it in a comment. */
+/**
+ * Builds a label without arguments from the action name that newer versions of TLC write in a
+ * comment.
+ */
 function namedOnly(name: string | undefined): EdgeLabel | undefined {
   return name === undefined ? undefined : { action: name, args: [] };
 }
@@ -182,7 +192,7 @@ function lineEnd(bytes: Uint8Array, at: number): number {
   return end < 0 ? bytes.length : end;
 }
 
-/** A value ends at a newline that the next conjunct or a blank line follows. */
+/** Returns the end of a value, which is a newline followed by the next conjunct or a blank line. */
 function valueEnd(bytes: Uint8Array, start: number): number {
   let at = lineEnd(bytes, start);
   while (at < bytes.length) {

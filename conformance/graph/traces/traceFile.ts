@@ -1,6 +1,6 @@
 /**
- * What trace files of every form share: what a trace that was read holds beside its states, and the
- * one way a broken file is refused. Files come from anywhere: nothing in them is trusted.
+ * Types, parsing helpers and error reporting that all trace file formats share. Trace files may
+ * come from anywhere, so their contents are not trusted.
  */
 import { withExactIntegers, type Json } from '../../value/exactJson.ts';
 import type { TlaValue } from '../../value/value.ts';
@@ -9,7 +9,7 @@ import type { EdgeLabel } from '../graph.ts';
 import { GraphError, type GraphErrorCode } from '../graphError.ts';
 import type { Trace } from './simulation.ts';
 
-/** Longer text is no trace that anyone replays. */
+/** The maximum size of a trace file, in characters. A larger trace is impractical to replay. */
 export const traceCharsMax = 256 << 20;
 
 /** A step read from a trace file: the action and its named arguments, in file order. */
@@ -72,8 +72,8 @@ export function refuseTrace(
 }
 
 /**
- * The label of a step: its arguments in the parameters' order where those are known. Where one is
- * missing it tells the action alone.
+ * Returns the label of a step, with its arguments in parameter order if the parameters are known.
+ * If an argument is missing, the label has only the action name.
  */
 export function labelOf(
   step: NamedStep | undefined,
@@ -85,7 +85,10 @@ export function labelOf(
   return { action: step.action, args: args.includes(undefined) ? [] : (args as TlaValue[]) };
 }
 
-/** What labels leave out of the steps that a file tells, once for each way in which they do not fit. */
+/**
+ * Returns one warning for each distinct way in which the steps in a file do not match the spec's
+ * actions and parameters.
+ */
 export function unfitArguments(
   { named, labels }: NamedTrace,
   parameterNames: ReadTraceOptions['parameterNames'],
@@ -111,7 +114,10 @@ export function ownNames(
   return names !== undefined && Object.hasOwn(names, action) ? names[action] : undefined;
 }
 
-/** The columns: the caller's order, or the file's; throws where the two differ. */
+/**
+ * Returns the column order, which is the caller's if given and otherwise the file's. Throws if the
+ * two have different variables.
+ */
 export function columnsOf(names: readonly string[], o: ReadTraceOptions): readonly string[] {
   const { variables } = o;
   if (variables === undefined) return names;
