@@ -1,7 +1,7 @@
 /**
- * What a history is written in, by its first bytes alone: names of files say little, as everybody's
- * `history.txt` is something else. What nothing else fits is taken for lines of our own format,
- * whose reader says what it expected.
+ * Detects the format of a history from its first bytes. File names are ignored, because every tool
+ * means something different by `history.txt`. Text that matches no other format is treated as
+ * Bisim's JSON Lines, whose reader reports what it expected.
  */
 import { fieldsNamed } from './foreign/fieldNames.ts';
 
@@ -10,20 +10,26 @@ export type Format =
 
 const edn = /^(?:[\s([,]|;[^\n]*\n)*(?:#[\w./-]+\s*)?\{\s*:/;
 
-/** What Jepsen logs, and keeps as history.txt: process, type, function, value. */
+/** A line of a Jepsen log or history.txt: process, type, function and value. */
 export const logged = /(?:^|\s)(\d+|:nemesis)\s+:(invoke|ok|fail|info)\s+:?(\S+)(?:\s+(.*))?$/;
 
-/** A read or a write, and of which session and transaction: some add a number of its own. */
+/**
+ * A read or write with its key, value, session and transaction. Some tools append an operation
+ * number.
+ */
 export const sessionLine = /^([rw])\((-?\d+),(-?\d+),(\d+),(-?\d+)(?:,\d+)?\)$/;
 
-/** Objects below lines that begin with `#`. */
+/** JSON preceded by comment lines that start with `#`. */
 const belowRemarks = /^(?:#[^\n]*\n\s*)+[[{]/;
 
-/** Lists of sessions, which are lists of transactions, by themselves or as the data of an object. */
+/**
+ * A list of sessions, each a list of transactions, either at the top level or in an object's `data`
+ * field.
+ */
 const sessions =
   /^(?:\{[^[]*"data"\s*:\s*)?\[\s*(?:\[\s*\]\s*,\s*)*\[\s*\{\s*"(?:events|committed)"/;
 
-/** So many lines may stand above the header of a table, or the first operation of a log. */
+/** The number of lines to search for a table's header or a log's first operation. */
 const linesAbove = 200;
 
 export function formatOf(head: string): Format {
@@ -38,7 +44,10 @@ export function formatOf(head: string): Format {
   return headerOf(lines) === undefined ? 'lines' : 'csv';
 }
 
-/** One object in our own fields on the first line; or a broken one, which our own reader explains. */
+/**
+ * Returns true if the first line is a record in Bisim's format, or is invalid JSON that Bisim's
+ * reader should report.
+ */
 function isOwnLine(text: string): boolean {
   const end = text.indexOf('\n');
   const first = end === -1 ? text : text.slice(0, end);
@@ -46,13 +55,14 @@ function isOwnLine(text: string): boolean {
   try {
     parsed = JSON.parse(first);
   } catch {
-    // Over several lines: nothing but the bracket, or a field, stands on the first one.
+    // A first line with only the opening brace, or the start of a field, indicates JSON that spans
+    // several lines.
     return !/^\{\s*(?:"[^"]*"\s*:\s*[^{}]*,?\s*)?$/.test(first) || end === -1;
   }
   return isOwnRecord(parsed as Record<string, unknown>);
 }
 
-/** Our own operations and events, which are taken as they are. */
+/** Returns true for an operation or event in Bisim's format, which needs no conversion. */
 export function isOwnRecord(record: Record<string, unknown>): boolean {
   const { op, type } = record;
   if (type === 'invoke' || type === 'return') return !('f' in record) && !hasJepsenValue(record);
@@ -62,18 +72,18 @@ export function isOwnRecord(record: Record<string, unknown>): boolean {
   return typeof op === 'string' && 'invoke' in record && ('return' in record || 'status' in record);
 }
 
-/** Elle's events have no function: a value that is a list of reads and writes says it. */
+/** Elle's events have no `f` field. They are recognized by having a value but no `op`. */
 function hasJepsenValue({ op, value }: Record<string, unknown>): boolean {
   return op === undefined && value !== undefined;
 }
 
 interface Header {
-  /** From 1. */
+  /** The one-based line number. */
   readonly line: number;
   readonly delimiter: string;
 }
 
-/** The first line that names the fields of an operation. */
+/** Finds the table header, which is the first line that names the fields of an operation. */
 export function headerOf(lines: readonly string[]): Header | undefined {
   for (const [at, line] of lines.entries()) {
     // Split at its commas, a JSON or EDN record can look like a header.

@@ -1,8 +1,10 @@
 /**
- * Reads a history as a stream into columns: from JSON lines, one operation a line or invoke and
- * return events on separate lines; what is written otherwise goes through foreign/. Every complaint names file and line. Nothing is decided on a
- * partly read file: what cannot be read ends the reading, but for a torn last line under
- * `recover`, which a recorder that was killed leaves behind.
+ * Streams a history file into columns. Bisim's own format is JSON Lines, with either one operation
+ * per line or separate invoke and return events. The adapters in foreign/ handle other formats.
+ * Every error gives the file and line.
+ *
+ * A partly read file is never checked: any unreadable line is an error. The exception is a
+ * truncated last line under `recover`, which a killed recorder may leave behind.
  */
 import { isUtf8 } from 'node:buffer';
 import { createReadStream, statSync } from 'node:fs';
@@ -12,7 +14,7 @@ import type { Columns } from '../columns.ts';
 import { HistoryError } from '../operation.ts';
 import { HistoryFileError, LineReader, MisshapenLine, type ReadOptions } from './lineReader.ts';
 
-/** Longest line taken; beyond it one value would be larger than any report can show. */
+/** The longest accepted line. No report could show a larger value. */
 const lineBytesMax = 64 * 1024 * 1024;
 
 const newline = 10;
@@ -36,7 +38,7 @@ export async function readHistory(
   }
 }
 
-/** What is looked at to tell the format: more than any header, or line of a log, needs. */
+/** The number of bytes from which the format is detected. It exceeds any header or log line. */
 const headBytes = 1 << 16;
 
 async function readAny(source: AsyncIterable<Uint8Array>, options: ReadOptions): Promise<Columns> {
@@ -45,7 +47,7 @@ async function readAny(source: AsyncIterable<Uint8Array>, options: ReadOptions):
   return reader.columns();
 }
 
-/** Adds a file to what the reader has: a history may lie in several. */
+/** Reads one file into `reader`. A history may span several files. */
 export async function readInto(
   reader: LineReader,
   source: AsyncIterable<Uint8Array>,
@@ -53,14 +55,14 @@ export async function readInto(
 ): Promise<void> {
   let { head, all } = await peeked(source, headBytes);
   while (!isPlain(head)) {
-    const { unpacked } = await import('./unpacked.ts');
-    const inside = unpacked(all, head, name);
+    const { unpacked: unpack } = await import('./unpacked.ts');
+    const inside = unpack(all, head, name);
     if (inside === undefined) break;
     ({ head, all } = await peeked(inside, headBytes));
   }
   if (!ownLine.test(head.toString('latin1', 0, 200))) {
-    const { formatOf } = await import('./formatOf.ts');
-    const format = formatOf(withoutMark(head).toString('utf8'));
+    const { formatOf: detectFormat } = await import('./formatOf.ts');
+    const format = detectFormat(withoutMark(head).toString('utf8'));
     if (format !== 'lines') {
       const { readForeign } = await import('./foreign/foreignHistory.ts');
       const which = history === undefined ? {} : { history };
@@ -71,16 +73,19 @@ export async function readInto(
   return readLines(reader, all);
 }
 
-/** Of what can hold no more than one history. */
+/** Throws if a history other than the first is requested from a format that holds only one. */
 export function refuseNumber(history: number | undefined, name: string): void {
   if (history !== undefined && history > 1)
     throw new HistoryError(`${name}: the file contains one history`);
 }
 
-/** The usual beginning of our own lines, which needs no second look. */
+/** The usual start of a line in Bisim's format. A match skips format detection. */
 const ownLine = /^\s*\{"(?:process":[^,]*,"op"|type":"(?:invoke|return)","process":[^,]*,"op")/;
 
-/** Text in UTF-8 holds no zero, and packed files begin with what no text does. */
+/**
+ * A quick test for uncompressed UTF-8 JSON Lines. UTF-16 has a zero byte after the brace, and no
+ * compressed format starts with a brace.
+ */
 function isPlain(head: Buffer): boolean {
   return head.length < 2 || (head[0] === brace && head[1] !== 0 && head.includes(newline));
 }
@@ -110,14 +115,17 @@ function takeLines(reader: LineReader, run: Buffer): void {
   }
 }
 
-/** Some editors begin a file with a byte order mark. */
+/** Removes the byte order mark with which some editors start a file. */
 function withoutMark(bytes: Buffer): Buffer {
   return bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf ? bytes.subarray(3) : bytes;
 }
 
 const pieceBytes = 1 << 20;
 
-/** A short file comes at once: a stream costs it more than its check. The rest lets others run between pieces. */
+/**
+ * Reads the first chunk synchronously, because creating a stream costs more than checking a short
+ * file. The rest is streamed, so that other tasks can run between chunks.
+ */
 async function* piecesOf(path: string): AsyncIterable<Uint8Array> {
   const begun = beginningOf(path);
   if (begun !== undefined) yield begun;
@@ -126,7 +134,10 @@ async function* piecesOf(path: string): AsyncIterable<Uint8Array> {
   yield* createReadStream(path, { ...from, highWaterMark: pieceBytes });
 }
 
-/** Undefined of what is no file with a size: a pipe may keep one waiting, and is read but once. */
+/**
+ * Reads the first chunk of a regular, non-empty file. Returns undefined otherwise, because a pipe
+ * may block and can be read only once.
+ */
 function beginningOf(path: string): Buffer | undefined {
   const there = statSync(path, { throwIfNoEntry: false });
   if (there?.isFile() !== true || there.size === 0) return undefined;
@@ -143,8 +154,8 @@ export async function readHistoryFile(path: string, options: ReadOptions = {}): 
   try {
     if (path === '-') return await readHistory(process.stdin, named);
     if (!path.includes('#')) return await readHistory(piecesOf(path), named);
-    const { placeOf } = await import('./severalHistories.ts');
-    const { file, ...which } = placeOf(path);
+    const { placeOf: parseHistoryPath } = await import('./severalHistories.ts');
+    const { file, ...which } = parseHistoryPath(path);
     return await readHistory(piecesOf(file), { ...named, ...which });
   } catch (cause) {
     if (cause instanceof HistoryError) throw cause;
@@ -158,9 +169,9 @@ export async function readHistoryFile(path: string, options: ReadOptions = {}): 
 }
 
 interface Peeked {
-  /** The first bytes: as many as were asked for, or all there are. */
+  /** The first bytes of the stream: at least the requested number, unless the stream is shorter. */
   readonly head: Buffer;
-  /** The whole stream, the first bytes included. */
+  /** The whole stream, including the first bytes. */
   readonly all: AsyncIterable<Buffer>;
 }
 

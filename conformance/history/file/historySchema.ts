@@ -1,4 +1,7 @@
-/** The two line formats as schemas: what `bisim schema` publishes and errors are worded by. */
+/**
+ * Schemas of the two line formats of a history. `bisim schema` publishes them, and error messages
+ * are derived from them.
+ */
 import { z } from 'zod';
 
 const time = z.number('a time: a number, or a date like 2026-01-05T10:00:12.345Z');
@@ -12,7 +15,7 @@ const common = {
   key: z.unknown().optional(),
   value: z.unknown().optional(),
   eventual: z.boolean('true or false').optional(),
-  token: z.string('a text').optional(),
+  token: z.string('a string').optional(),
 };
 
 export const operationLine = z
@@ -60,7 +63,7 @@ export const eventLine = z.discriminatedUnion(
   '"invoke" or "return"',
 );
 
-/** What is wrong with a line, in words. */
+/** Describes why a line does not match its schema. */
 export function explainLine(kind: 'operation' | 'event', parsed: unknown): string {
   const { error } = (kind === 'event' ? eventLine : operationLine).safeParse(parsed);
   const issue = error?.issues[0];

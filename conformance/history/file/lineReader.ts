@@ -1,6 +1,7 @@
 /**
- * Lines of a history file into columns. The shape is checked by hand, as at 100,000 lines that
- * costs more than the check itself; where it is wrong, the schema says what was expected.
+ * Parses the lines of a history file into columns. Each line's shape is validated by hand, because
+ * at 100,000 lines a schema costs more than the consistency check itself. The schema is used only
+ * to explain an invalid line.
  */
 import { withExactNumbers } from '../../value/exactJson.ts';
 import { shareClass } from '../../value/sharedClass.ts';
@@ -51,7 +52,10 @@ interface EventLine {
   readonly token?: string;
 }
 
-/** A line of the wrong shape. The schema, which is slow to load, puts it in words. */
+/**
+ * Thrown for a line of the wrong shape. The caller then loads the schema, which is slow, to produce
+ * a detailed message.
+ */
 export class MisshapenLine extends HistoryFileError {
   readonly kind: 'operation' | 'event';
   readonly parsed: unknown;
@@ -75,12 +79,15 @@ export class LineReader {
   #form: 'operations' | 'events' | undefined;
   #line = 0;
   #lines: Int32Array = new Int32Array(1024);
-  /** Rows that several lines tell of, as they carry one token: retries may overlap. */
+  /**
+   * Rows that merge several lines with the same idempotency token. Such retries may overlap other
+   * calls.
+   */
   readonly #retried = new Set<number>();
-  /** Whether events carry times, as the first one does. */
+  /** Whether events have timestamps. The first event decides. */
   #timed: boolean | undefined;
   #torn: number | undefined;
-  /** Process -> its open operation, in the event form. */
+  /** The pending operation of each process, in a file of events. */
   readonly #open = new Map<ProcessName, { readonly row: number; time: number }>();
   readonly #times = new Times();
   readonly #absent = new Map<string, number>();
@@ -92,7 +99,7 @@ export class LineReader {
     this.#options = options;
   }
 
-  /** Goes on with another file of the same history. */
+  /** Continues with another file of the same history. */
   begin(file: string): void {
     this.#file = file;
     this.#line = 0;
@@ -114,13 +121,13 @@ export class LineReader {
     this.#counted(parsed);
   }
 
-  /** One record in the fields of a line, of a file that is laid out otherwise. */
+  /** Adds a record that an adapter has converted from another format. */
   record(record: unknown, line: number): void {
     this.#line = line;
     this.#counted(record);
   }
 
-  /** Notes what the program that wrote the file means. */
+  /** Stores the defaults that the source format implies. */
   suggest(suggested: Suggested): void {
     this.#suggested = suggested;
   }
@@ -134,7 +141,7 @@ export class LineReader {
     for (const field in record) if (!known.has(field)) this.noteUnread(field);
   }
 
-  /** Takes a line whose times are numbers, or become so. */
+  /** Converts a record's timestamps to numbers if necessary, and adds the record. */
   #counted(parsed: unknown): void {
     if (this.#times.origin !== undefined || hasOddTime(parsed)) this.#count(parsed);
     this.#take(parsed);
@@ -145,7 +152,10 @@ export class LineReader {
     return this.#fail('not UTF-8 text: different bytes would be read as the same value');
   }
 
-  /** A last line without its newline: whole, or torn by the end of its writer (bytes: no text). */
+  /**
+   * Handles a last line that has no newline, which is either complete or truncated. It is passed as
+   * bytes if it is not valid UTF-8.
+   */
   lastLine(text: string | Uint8Array): void {
     if (typeof text === 'string' && (text.trim() === '' || isJson(text))) {
       this.line(text);
@@ -163,7 +173,10 @@ export class LineReader {
     return this.#fail(`the line is longer than ${limit} bytes`);
   }
 
-  /** The whole history. In the event form what is still open is info. */
+  /**
+   * Returns the whole history. In a file of events, operations that are still pending have the
+   * status `info`.
+   */
   columns(): Columns {
     const columns = this.#builder.columns();
     const line = this.#lines.subarray(0, columns.count);
@@ -250,7 +263,10 @@ export class LineReader {
     if (parsed.status !== 'info') this.#builder.answer(row, parsed.status, time, parsed.result);
   }
 
-  /** Many write how it ended as the type, and as the value what was read. */
+  /**
+   * Converts a Jepsen-style completion to a return event. Such an event has its status in `type`,
+   * and a read's result in `value`.
+   */
   #ended(event: Record<string, unknown>): object {
     const { type: status, value = null, ...rest } = event;
     if (status !== 'ok' && status !== 'fail' && status !== 'info') return event;
@@ -277,7 +293,7 @@ export class LineReader {
     this.#open.set(process, { row, time });
   }
 
-  /** The model knows the operation, and its fields are there. */
+  /** Checks that the model supports the operation, and that the required fields are present. */
   #known(op: string, parsed: object, answered: boolean): void {
     this.#noteAbsent(op, parsed, answered);
     const { model } = this.#options;
@@ -292,7 +308,10 @@ export class LineReader {
     }
   }
 
-  /** For what is known once all lines are read: the model, and whether there are keys. */
+  /**
+   * Records missing fields. They are checked after all lines are read, once it is known which model
+   * applies and whether the history has keys.
+   */
   #noteAbsent(op: string, parsed: object, answered: boolean): void {
     for (const field of ['key', 'value', 'result']) {
       if (field in parsed || (field === 'result' && !answered)) continue;
@@ -301,7 +320,7 @@ export class LineReader {
     }
   }
 
-  /** The model can step over it: its value and its result have the shape it expects. */
+  /** Checks that the operation's value and result have the shape that the model expects. */
   #fits(operation: Shape): void {
     const refused = this.#options.model?.refuses?.(seenByModel(operation));
     if (refused !== undefined) this.#fail(refused);
@@ -317,7 +336,7 @@ export class LineReader {
     else this.#retried.add(row);
   }
 
-  /** A process does one thing after the other; the same call twice is a duplicate. */
+  /** Checks that each process runs one operation at a time, and that no call is recorded twice. */
   #oneAtATime(columns: Columns, line: Int32Array): void {
     const order = new Int32Array(columns.count);
     for (let row = 0; row < order.length; row += 1) order[row] = row;
@@ -353,14 +372,20 @@ export class LineReader {
   }
 }
 
-/** Operations that answer with what they saw. */
+/** The operations whose result is a value that they observed. */
 export const asking: readonly string[] = ['get', 'read', 'dequeue', 'pop', 'size', 'empty'];
 
-/** Which fields an event that ends an operation has, with those of its call. */
+/**
+ * Placeholders that show which fields a completed operation has, without and with a result. Its key
+ * and value were checked at the call.
+ */
 const silent = { key: null, value: null };
 const answered = { ...silent, result: null };
 
-/** An operation before its end; written out, as spreading objects of other shapes is slow. */
+/**
+ * Builds a pending operation. The fields are listed explicitly, because spreading objects of
+ * varying shapes is slow.
+ */
 function openOperation(event: EventLine, time: number): Operation {
   const { process, op, key, value, token, eventual } = event;
   const called = { process, op, key, value, result: null, invoke: time, return: null };
@@ -369,7 +394,7 @@ function openOperation(event: EventLine, time: number): Operation {
   return { ...open, ...(token && { token }), ...(eventual && { eventual }) };
 }
 
-/** A date, or a number of more digits than a double has. */
+/** Returns true if a timestamp is a date, or a number with more digits than a double can hold. */
 function hasOddTime(parsed: unknown): boolean {
   const { invoke, time, return: end } = (parsed ?? {}) as Partial<Record<string, unknown>>;
   return isOdd(invoke) || isOdd(time) || isOdd(end);
@@ -425,7 +450,7 @@ const timeFields = ['invoke', 'return', 'time'] as const;
 
 interface Time {
   readonly whole: bigint;
-  /** Below one. */
+  /** At least 0 and less than 1. */
   readonly fraction: number;
 }
 
@@ -436,7 +461,10 @@ interface Time {
  * without a zone is read as UTC, since only differences matter.
  */
 class Times {
-  /** What all times are counted from; undefined while numbers hold them. */
+  /**
+   * The offset that is subtracted from all timestamps. Undefined as long as doubles represent them
+   * exactly.
+   */
   origin: bigint | undefined;
 
   /**

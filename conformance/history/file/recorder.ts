@@ -1,12 +1,15 @@
 /**
- * Records what clients do, as they do it, in the event form: one line when an operation is
- * invoked, before it is sent, and one when it returned. Each line is written at once and whole,
- * so when the process dies the file holds every operation that was begun; at worst the last line
- * is torn, which readers accept under `recover`. What has no return then is of unknown outcome.
+ * Records client operations as they happen, as events: one line before a request is sent, and one
+ * when it returns. Each line is written immediately and in full, so if the process dies, the file
+ * contains every operation that was started. At worst the last line is truncated, which readers
+ * accept under `recover`. An operation without a return has an unknown outcome.
  *
- * Several processes of one machine may append to one file: their clock is the machine's, and each
- * line is one write. What must hold: nothing is recorded that reading would give back otherwise,
- * and after an error nothing more is written.
+ * Several processes on one machine may append to the same file, because they share the machine's
+ * clock and each line is a single write.
+ *
+ * Invariants:
+ * - A value is recorded only if it reads back unchanged.
+ * - Nothing more is written after a write fails.
  */
 import { closeSync, fstatSync, ftruncateSync, openSync, readSync, writeSync } from 'node:fs';
 import { HistoryError } from '../operation.ts';
@@ -74,7 +77,7 @@ export function createHistoryRecorder(options: RecorderOptions): HistoryRecorder
       if (typeof to === 'function') to(line);
       else writeWhole(file as number, line);
     } catch (cause) {
-      // What stands in the file may end within a line: one more would be joined to it.
+      // The file may now end in the middle of a line, and another line would be joined to it.
       closed = 'the recorder stopped when a line could not be written';
       throw cause;
     }
@@ -104,12 +107,15 @@ export function createHistoryRecorder(options: RecorderOptions): HistoryRecorder
   };
 }
 
-/** The monotonic clock, which counts from the start of the machine, not of the process. */
+/** Reads the monotonic clock, which counts from the start of the machine and not of the process. */
 function microseconds(): number {
   return Number(process.hrtime.bigint() / 1000n);
 }
 
-/** Opened to append; a line its last writer did not finish, and is not writing now, is taken away. */
+/**
+ * Opens a file for appending. Removes an incomplete last line, unless another process is still
+ * writing it.
+ */
 function continued(path: string, clock: () => number): number {
   const file = openSync(path, 'a+');
   try {
@@ -137,7 +143,7 @@ function continued(path: string, clock: () => number): number {
   }
 }
 
-/** A line that another process is writing now is whole a moment later. */
+/** How long to wait for another process to finish a line that it is writing. */
 const momentMs = 50;
 
 function grows(file: number, size: number): boolean {
@@ -145,7 +151,7 @@ function grows(file: number, size: number): boolean {
   return fstatSync(file).size !== size;
 }
 
-/** As far back as the end of the last whole line is looked for. */
+/** How far from the end of the file to search for the last complete line. */
 const tailBytes = 4 * 1024 * 1024;
 
 function lastTime(text: string): number {
@@ -160,7 +166,7 @@ function writeWhole(file: number, line: string): void {
   while (written < bytes.length) written += writeSync(file, bytes, written);
 }
 
-/** JSON leaves out, or changes, what it cannot hold. */
+/** Throws if JSON would drop or change any part of the value. */
 function refuseLoss(value: unknown, what: string): void {
   if (value === null || typeof value === 'string' || typeof value === 'boolean') return;
   if (value === undefined || Number.isSafeInteger(value)) return;

@@ -1,6 +1,6 @@
 /**
- * A file of several histories. What one says is nothing to the others, so each is read and judged by
- * itself: `runs.json#2` is the second one.
+ * Support for files that contain several histories. The histories are independent, so each is read
+ * and checked separately. `runs.json#2` names the second one.
  */
 import { existsSync } from 'node:fs';
 import { HistoryError } from '../operation.ts';
@@ -16,7 +16,7 @@ export class SeveralHistories extends HistoryError {
 
 export const numbered = (file: string, history: number): string => `${file}#${history}`;
 
-/** Which file is meant, and which of its histories where one is named. */
+/** Splits a path such as `runs.json#2` into the file and the history number, if it has one. */
 export function placeOf(path: string): { readonly file: string; readonly history?: number } {
   const [, file, number] = /^(.+)#([1-9]\d{0,8})$/.exec(path) ?? [];
   if (file === undefined || existsSync(path)) return { file: path };

@@ -1,7 +1,7 @@
 /**
- * Files that are not plain UTF-8 in lines: packed with gzip, UTF-16 as Windows writes it, or with the
- * line ends of old Macs. All become UTF-8 bytes before any line is read. What no stream of this program
- * unpacks is named.
+ * Converts a file to plain UTF-8 lines before it is parsed. It handles gzip, UTF-16 as Windows
+ * writes it, and the line endings of classic Mac OS. For other compression and archive formats, the
+ * error names the command that unpacks them.
  */
 import { Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
@@ -9,8 +9,9 @@ import { HistoryError } from '../operation.ts';
 
 interface Packing {
   readonly begins: readonly number[];
-  /** Where in the file it says so; at its beginning by default. */
+  /** The offset of the magic bytes in the file. Default: 0. */
   readonly from?: number;
+  /** A decoder, or the shell command to suggest if the format is unsupported. */
   readonly open: string | ((source: AsyncIterable<Buffer>, name: string) => AsyncIterable<Buffer>);
 }
 
@@ -25,7 +26,10 @@ const packings: readonly Packing[] = [
   { begins: [...Buffer.from('ustar')], from: 257, open: 'tar -xf' },
 ];
 
-/** UTF-8 bytes of a source that begins with `head`; undefined where it is not packed. */
+/**
+ * Returns a stream with one layer of compression or encoding removed, or undefined if there is
+ * none. `head` holds the first bytes of `source`.
+ */
 export function unpacked(
   source: AsyncIterable<Buffer>,
   head: Buffer,
@@ -40,7 +44,7 @@ export function unpacked(
       `${name}: unsupported compression or archive format: unpack it first, with ${found.open}`,
     );
   }
-  // Without a mark: of two bytes for an ASCII character one is zero.
+  // UTF-16 without a byte order mark: one of the two bytes of an ASCII character is zero.
   if (head[0] !== 0 && head[1] === 0) return transcoded(source, 'utf-16le', name);
   if (head[0] === 0 && head[1] !== 0) return transcoded(source, 'utf-16be', name);
   if (head.includes(carriageReturn) && !head.includes(newline)) return withLineEnds(source);

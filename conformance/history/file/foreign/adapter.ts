@@ -7,13 +7,15 @@ import { asking } from '../lineReader.ts';
 export type Fields = Readonly<Record<string, unknown>>;
 
 export interface Adapter {
-  /** The lines of our own format that a record stands for: none for what no client did. */
+  /**
+   * Converts a record to records in Bisim's format. Returns none if it is not a client operation.
+   */
   take(record: Fields): readonly Fields[];
-  /** Refuses what only all records together show. */
+  /** Called after the last record. Throws for problems that only the whole file reveals. */
   finish?(): void;
   /** The fields that `take` has ignored so far. */
   readonly unread?: Iterable<string>;
-  /** What the program means, known once all records are taken. */
+  /** The defaults that the source format implies. They are known once all records are converted. */
   readonly suggested?: Suggested | undefined;
 }
 
@@ -35,7 +37,7 @@ export class ToldFields {
     if (asking.includes(op)) this.#note(`the result of ${op}: name it "result"`, hasResult);
   }
 
-  /** Notes an operation that has both of its times in one record. */
+  /** Notes whether a record that describes a whole operation has an end time. */
   timed(hasEnd: boolean): void {
     this.#note('the end time: name it "return"', hasEnd);
   }

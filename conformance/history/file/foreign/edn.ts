@@ -1,11 +1,12 @@
 /**
- * One value of EDN, which Jepsen, Knossos and Elle write. Keywords, symbols and characters become
- * texts (`:append` is "append"), lists and sets arrays, maps objects; the tag of a tagged value is
- * dropped. Integers beyond 2^53 stay whole, in the form exactJson.ts gives them. Written by
- * hand as the packages for it round such integers and take unbalanced brackets.
+ * A parser for EDN, the format that Jepsen, Knossos and Elle write. Keywords, symbols and
+ * characters become strings (`:append` becomes "append"), lists and sets become arrays, and maps
+ * become objects. The tag of a tagged value is dropped. Integers beyond 2^53 stay exact, as
+ * `{"#bigint": "…"}`. The parser is handwritten because the available packages round such integers
+ * and accept unbalanced brackets.
  */
 
-/** Values are read by recursion; the interner refuses what is this deep too. */
+/** Limits recursion. The interner rejects values of the same depth. */
 const depthMax = 500;
 
 const closing: Readonly<Record<string, string>> = { '[': ']', '(': ')', '{': '}', '#{': '}' };
@@ -19,7 +20,7 @@ const characters: Readonly<Record<string, string>> = {
   backspace: '\b',
 };
 
-/** Fewer digits than this no number loses. */
+/** A double represents every integer with fewer digits than this exactly. */
 const digitsSure = 15;
 
 const quote = 34;
@@ -45,14 +46,17 @@ export class EdnReader {
     this.#text = text;
   }
 
-  /** The next value; undefined at the end of the text. */
+  /** Returns the next value, or undefined at the end of the text. */
   next(): unknown {
     const found = this.#token();
     if (found === undefined) return undefined;
     return this.#value(found);
   }
 
-  /** A bracket, a text or its beginning, `#_`, a tag, or a word. */
+  /**
+   * Returns the next token: a bracket, a string (possibly unterminated), a tag or a word. Skips
+   * comments and values discarded with `#_`.
+   */
   #token(): string | undefined {
     const text = this.#text;
     for (;;) {
@@ -78,7 +82,7 @@ export class EdnReader {
     if (first === '"') return this.#endOfText(start + 1);
     if (first === '#' && (second === '_' || second === '{')) return start + 2;
     if (isBracket(first.charCodeAt(0))) return start + 1;
-    // A character may be any: `\\(` is one.
+    // Any character may follow the backslash of a character literal, even a bracket.
     let at = first === '\\' ? start + 2 : start + 1;
     for (; at < text.length; at += 1) {
       const code = text.charCodeAt(at);
@@ -87,7 +91,7 @@ export class EdnReader {
     return Math.min(at, text.length);
   }
 
-  /** After the closing quote; the end of the text where there is none. */
+  /** Returns the position after the closing quote, or the end of the text if there is none. */
   #endOfText(from: number): number {
     for (let at = from; at < this.#text.length; at += 1) {
       const code = this.#text.charCodeAt(at);
@@ -150,7 +154,7 @@ export class EdnReader {
     for (let at = 0; at < members.length; at += 2) {
       const key = members[at];
       const name = typeof key === 'string' ? key : JSON.stringify(key);
-      // Defined, not assigned: a key may be called __proto__.
+      // A key such as `__proto__` must be defined instead of assigned.
       if (name in map) Object.defineProperty(map, name, { ...own, value: members[at + 1] });
       else map[name] = members[at + 1];
     }
@@ -170,7 +174,7 @@ function textOf(found: string): string {
   }
 }
 
-/** JSON takes no line ends within texts, EDN does. */
+/** Escapes a line break or tab, which EDN allows inside strings but JSON does not. */
 function escaped(character: string): string {
   return JSON.stringify(character).slice(1, -1);
 }
@@ -193,7 +197,7 @@ function wordOf(word: string): unknown {
   if (!/^[-+]?\d/.test(word)) return word;
   const integer = /^\+?(-?\d+)N?$/.exec(word)?.[1];
   const value = Number(integer ?? word.replace(/M$/, ''));
-  if (Number.isNaN(value)) return word; // A ratio, or a name that begins with a digit.
+  if (Number.isNaN(value)) return word; // A ratio, or a symbol that starts with a digit.
   if (integer === undefined || Number.isSafeInteger(value)) return value;
   return { '#bigint': String(BigInt(integer)) };
 }

@@ -7,7 +7,10 @@ export type Field =
   | ('process' | 'op' | 'key' | 'value' | 'from' | 'to' | 'result' | 'status')
   | ('type' | 'time' | 'invoke' | 'return' | 'token' | 'position' | 'eventual');
 
-/** By field what others call it, the likeliest first; without case, spaces, dashes and underscores. */
+/**
+ * The aliases of each field, most likely first. They are matched ignoring case, spaces, dashes and
+ * underscores.
+ */
 const names: Readonly<Record<Field, string>> = {
   process:
     'process client clientid processid thread threadid worker workerid session sessionid pid',
@@ -29,7 +32,7 @@ const names: Readonly<Record<Field, string>> = {
   eventual: 'eventual',
 };
 
-/** What may follow the name of a time. */
+/** The suffixes that the name of a timestamp field may have, as in `start_time_ns`. */
 const timed =
   /(?:time|timestamp|ts|at)?(?:ns|us|ms|s|sec|secs|seconds|nanos|micros|millis|nanoseconds|microseconds|milliseconds)?$/;
 
@@ -40,7 +43,7 @@ for (const [field, all] of Object.entries(names) as [Field, string][]) {
   }
 }
 
-/** Each field that is found among the names, by the name it has there. */
+/** Recognizes fields among a record's keys. Returns a map from each recognized field to its key. */
 export function fieldsNamed(given: readonly string[]): ReadonlyMap<Field, string> {
   const best = new Map<Field, { readonly name: string; readonly rank: number }>();
   for (const name of given) {
@@ -53,7 +56,8 @@ export function fieldsNamed(given: readonly string[]): ReadonlyMap<Field, string
     }
   }
   const fields = new Map([...best].map(([field, { name }]) => [field, name]));
-  // `ret` and `response` are the end of a call that has no other, or else what it answered.
+  // `ret` and `response` are ambiguous. They are the end time if the record has a start time and no
+  // better name for the end, and otherwise the result.
   if (fields.has('result') && fields.get('result') === fields.get('return')) {
     fields.delete(fields.has('invoke') ? 'result' : 'return');
   }
@@ -63,7 +67,7 @@ export function fieldsNamed(given: readonly string[]): ReadonlyMap<Field, string
 const isTime = (field: Field): boolean =>
   field === 'invoke' || field === 'return' || field === 'time';
 
-/** Unambiguous aliases of operations, without case, dashes and underscores. */
+/** Unambiguous aliases of operations. They are matched ignoring case, dashes and underscores. */
 const operationAliases: Readonly<Record<string, string>> = {
   set: 'put',
   del: 'delete',

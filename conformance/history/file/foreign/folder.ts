@@ -1,6 +1,7 @@
 /**
- * A folder as a history: of etcd's robustness tests, which keep a file for each client, all
- * `client-N/operations.json` together; of Jepsen and Maelstrom the history in the folder of a run.
+ * Reads a history from the directory of a test run. Jepsen and Maelstrom store it in one file.
+ * etcd's robustness tests write one `client-N/operations.json` per client, and these are read
+ * together.
  */
 import { createReadStream, existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,7 +1,8 @@
 /**
- * Histories of other programs: their text is cut into records (pieces of JSON or EDN, lines of a
- * log, rows of a table), an adapter says what they are in our format, and the one reader of that
- * format takes them. So every history is held to the same rules, and errors name their place.
+ * Reads histories that other programs wrote. The text is split into records (JSON or EDN objects,
+ * log lines or table rows), an adapter converts each record to Bisim's format, and `LineReader`
+ * consumes the result. Every history is therefore validated by the same rules, and errors give the
+ * original line.
  */
 import { isUtf8 } from 'node:buffer';
 import type { Format } from '../formatOf.ts';
@@ -17,11 +18,11 @@ import { NamedRecords } from './namedFields.ts';
 import { isPorcupine, PorcupineOperations } from './porcupine.ts';
 import { firstIn, pieceRecords } from './pieceRecords.ts';
 
-/** One record of a file, and the line it begins on. */
+/** One record of a file, and the line on which it starts. */
 export interface Placed {
   readonly record: unknown;
   readonly line: number;
-  /** What every key begins with, where an object around the records says it. */
+  /** The initial value of every key, if an object that encloses the records declares one. */
   readonly init?: unknown;
 }
 
@@ -74,7 +75,10 @@ export async function readForeign(
   if (Object.keys(suggested).length > 0) reader.suggest(suggested);
 }
 
-/** Lines of a recorder that tell of the run, as where a fault began: nobody did anything there. */
+/**
+ * Returns true for a record that describes the run, such as the start of a fault, instead of a
+ * client operation.
+ */
 function isRemark(record: Fields): boolean {
   if ('f' in record || 'op' in record || 'Input' in record) return false;
   const fields = fieldsNamed(Object.keys(record));
@@ -90,11 +94,11 @@ async function recordsOf(
   refuseNumber(source.history, source.name);
   if (format === 'jepsen-log') return loggedRecords(text, source);
   if (format === 'session-lines' || format === 'session-json') {
-    const { jsonSessions, linedSessions } = await import('./sessionRecords.ts');
-    return (format === 'session-json' ? jsonSessions : linedSessions)(text, source);
+    const { jsonSessions: readSessionJson, linedSessions: readSessionLines } = await import('./sessionRecords.ts');
+    return (format === 'session-json' ? readSessionJson : readSessionLines)(text, source);
   }
-  const { tableRecords } = await import('./tableRecords.ts');
-  return tableRecords(text, source);
+  const { tableRecords: readTableRecords } = await import('./tableRecords.ts');
+  return readTableRecords(text, source);
 }
 
 function adapterFor(first: Fields): Adapter {
@@ -103,7 +107,7 @@ function adapterFor(first: Fields): Adapter {
   return isPorcupine(first) ? new PorcupineOperations() : new NamedRecords();
 }
 
-/** Texts of whole characters; bytes that are none end the reading with their line. */
+/** Decodes UTF-8 chunks. Invalid bytes cause an error that gives their line. */
 async function* textOf(bytes: AsyncIterable<Buffer>, name: string): TextSource {
   const decoder = new TextDecoder('utf-8', { fatal: true });
   let lines = 1;

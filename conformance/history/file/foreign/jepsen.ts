@@ -1,7 +1,8 @@
 /**
- * Events as Jepsen, Knossos, Elle and Maelstrom keep them: `{type, process, f, value}` with type
- * invoke, ok, fail or info. Their order is what counts, as it is for Jepsen's own checkers, so
- * places stand for times. The nemesis is no client and is left out.
+ * The adapter for the events of Jepsen, Knossos, Elle and Maelstrom: `{type, process, f, value}`,
+ * where the type is invoke, ok, fail or info. As in Jepsen's own checkers, only the order of events
+ * matters, so their positions serve as timestamps. The nemesis is not a client, and its events are
+ * skipped.
  */
 import type { Suggested } from '../../columns.ts';
 import { HistoryError } from '../../operation.ts';
@@ -34,13 +35,13 @@ const knownFields = new Set([
   ...'time error exception node'.split(' '),
 ]);
 
-/** Elle's own histories leave `f` out, and others `process` where there is one. */
+/** Recognizes a Jepsen event. Elle's own histories omit `f`, and some histories omit `process`. */
 export function isJepsen(record: Fields): boolean {
   if ('f' in record) return 'type' in record;
   return types.includes(typeOf(record)) && 'value' in record && !('op' in record);
 }
 
-/** Keywords, however they were written as texts. */
+/** Returns the event type, ignoring case and punctuation such as a keyword's colon. */
 function typeOf({ type }: Fields): string {
   const word = typeof type === 'string' ? type.toLowerCase().replace(/[^a-z]/g, '') : '';
   return word === 'unknown' ? 'info' : word;
@@ -48,11 +49,14 @@ function typeOf({ type }: Fields): string {
 
 export class JepsenEvents implements Adapter {
   readonly #open = new Map<unknown, Open>();
-  /** By process when it was last seen. */
+  /** The time of each process's latest event. */
   readonly #seen = new Map<unknown, number>();
   #time = -1;
   readonly #nameless = new NamelessCalls();
-  /** What the calls so far were; of an end alone `[1 2]` does not say whether 1 is a key. */
+  /**
+   * Whether the latest call had a `[key value]` tuple. A completion such as `[1 2]` does not by
+   * itself show whether 1 is a key.
+   */
   #isKeyed = false;
   readonly #told = new ToldFields();
   readonly unread = new Set<string>();
@@ -90,13 +94,15 @@ export class JepsenEvents implements Adapter {
     this.#open.delete(process);
     const end = { type: 'return', process, status: type, time };
     if (type === 'ok') this.#told.ended(operationNamed(String(plain(f))), value !== undefined);
-    // Go's stores answer the empty text for a key that nobody wrote, as Porcupine's own does.
+    // Stores written in Go, including Porcupine's example, return the empty string for an unwritten
+    // key.
     if (key !== undefined && value === '' && type === 'ok') this.suggested ??= { init: '' };
     if (open !== undefined) {
       this.#seen.set(process, time);
       return [type === 'ok' ? { ...end, result: resultOf(plain(f), value, open) } : end];
     }
-    // Only its end was kept: it began at any time after what the process did before.
+    // Only the completion was recorded. The call may have started at any time after the process's
+    // previous event.
     const began = (this.#seen.get(process) ?? -1) + 0.5;
     this.#seen.set(process, time);
     const { isKeyed, ...call } = callOf(plain(f), value, told, this.#isKeyed);
@@ -106,7 +112,10 @@ export class JepsenEvents implements Adapter {
   }
 }
 
-/** Jepsen has what a read saw as its value; others keep that for what was asked. */
+/**
+ * Returns the value of a completion. Jepsen puts a read's result in `value`, but other programs use
+ * `result` or `output`.
+ */
 function seenIn(event: Fields): unknown {
   const { f, value, result, output } = event;
   if (!asking.includes(operationNamed(String(plain(f))))) return value;
@@ -114,12 +123,15 @@ function seenIn(event: Fields): unknown {
   return told.find((each) => each !== null) ?? told[0];
 }
 
-/** Keywords are texts with a colon where somebody wrote EDN as JSON. */
+/** Removes the leading colon that a keyword keeps when EDN is converted to JSON. */
 function plain(word: unknown): unknown {
   return typeof word === 'string' && word.startsWith(':') ? word.slice(1) : word;
 }
 
-/** Short examples leave the process out: then an end belongs to the oldest call that is like it. */
+/**
+ * Assigns process names to events that have none, as in short examples. A completion is matched
+ * with the oldest pending call that has the same function and value, or else the same function.
+ */
 class NamelessCalls {
   readonly #open: { readonly name: string; readonly likes: readonly string[] }[] = [];
 
@@ -127,7 +139,7 @@ class NamelessCalls {
     const { f = null, value = null } = event;
     const likes = [JSON.stringify([f, value]), JSON.stringify([f])];
     if (type === 'invoke') {
-      // One after the other they are one process; who overlaps is another.
+      // Consecutive calls reuse a process name, and overlapping calls get different ones.
       const taken = this.#open.map(({ name }) => name);
       let number = 1;
       while (taken.includes(`#${number}`)) number += 1;
@@ -153,8 +165,8 @@ function callOf(f: unknown, value: unknown, told: { readonly key?: unknown }, ke
 }
 
 /**
- * jepsen.independent keeps many keys in one history: each value is `[key value]`, of a cas
- * `[key [from to]]`, which some write as `[key from to]`.
+ * Recognizes the tuples with which jepsen.independent stores many keys in one history. Each value
+ * is `[key value]`. For a cas it is `[key [from to]]`, or sometimes `[key from to]`.
  */
 function isTuple(f: string, value: unknown): boolean {
   if (!Array.isArray(value)) return false;
@@ -168,7 +180,10 @@ function keyedValue([key, ...own]: readonly unknown[]): [key: unknown, own: unkn
 
 const partKinds = ['r', 'w', 'append'];
 
-/** Knossos spells out what Elle abbreviates. */
+/**
+ * Normalizes the kind of a micro-operation: Knossos writes `read` and `write`, and Elle `r` and
+ * `w`.
+ */
 function partKind(word: unknown): unknown {
   const name = plain(word);
   return name === 'read' ? 'r' : name === 'write' ? 'w' : name;
@@ -197,7 +212,7 @@ function resultOf(f: unknown, value: unknown, open: Open): unknown {
   const seen = open.isKeyed && Array.isArray(value) ? (value as unknown[])[1] : value;
   if (asking.includes(operationNamed(String(f)))) return seen;
   const written = isTransfer(seen) ? named(seen) : seen;
-  // What was written is told again at the end; that is no answer.
+  // The completion of a write repeats the written value, which is not a result.
   return written === open.value || JSON.stringify(written) === JSON.stringify(open.value)
     ? null
     : seen;
@@ -212,7 +227,9 @@ function isTransfer(value: unknown): value is Transfer {
   return typeof value === 'object' && value !== null && 'from' in value && 'amount' in value;
 }
 
-/** Accounts are numbers there; in the balances that are read they are names. */
+/**
+ * Converts account numbers to strings, because the balances that reads return are keyed by strings.
+ */
 function named(transfer: Transfer): Transfer {
   return { ...transfer, from: String(transfer.from), to: String(transfer.to) };
 }
@@ -239,11 +256,11 @@ export async function* loggedRecords(
 function recordOf(match: RegExpExecArray, line: number, name: string): Placed {
   const [, process = '', type, f, rest = ''] = match;
   try {
-    // What follows the value is why it failed.
+    // Any text after the value is the reason for a failure, and is ignored.
     const value = new EdnReader(rest).next() ?? null;
     const who = process === ':nemesis' ? 'nemesis' : Number(process);
     return { record: { type, process: who, f, value }, line };
   } catch (cause) {
-    throw new HistoryFileError(name, line, `no EDN: ${(cause as Error).message}`, cause);
+    throw new HistoryFileError(name, line, `invalid EDN: ${(cause as Error).message}`, cause);
   }
 }

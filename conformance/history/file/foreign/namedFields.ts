@@ -1,6 +1,6 @@
 /**
- * Records in fields of other names (fieldNames.ts): one a line for an operation with both its
- * times, or one for its begin and one for its end.
+ * The adapter for records whose fields have other common names (see fieldNames.ts). A record is
+ * either a whole operation with both timestamps, or the call or the response of an operation.
  */
 import type { Suggested } from '../../columns.ts';
 import { HistoryError } from '../../operation.ts';
@@ -34,13 +34,19 @@ const statuses: Readonly<Record<string, string>> = {
 };
 
 export class NamedRecords implements Adapter {
-  /** By the fields of a record, as most have the same. */
+  /** Caches the recognized fields by a record's list of keys, which most records share. */
   readonly #known = new Map<string, ReadonlyMap<Field, string>>();
-  /** By process its open operation; one that was called without a value tells it at its end. */
+  /**
+   * The pending operation of each process. If the call had no value, the response's value is its
+   * result.
+   */
   readonly #open = new Map<unknown, { readonly op: string; readonly isBlank: boolean }>();
-  /** Whether the field for results tells how it ended instead: "ok" of a write says so. */
+  /**
+   * Whether the result field actually holds the status, as a write with the result "ok" shows.
+   * Undefined until that is known.
+   */
   #isOutcome: boolean | undefined;
-  /** Whether reads have what they saw as their value then. */
+  /** True once a read in such a file has had its result in the value field. */
   #isSeenBeside = false;
   #nameless = 0;
   readonly #told = new ToldFields();
@@ -102,7 +108,8 @@ export class NamedRecords implements Adapter {
   }
 
   #who(fields: ReadonlyMap<Field, string>, of: Getter): unknown {
-    // What tells of the whole call in one record needs no name to find its end.
+    // A record that describes a whole operation needs no process, because no response has to be
+    // matched with it.
     if (fields.has('process') || !fields.has('invoke')) {
       return required(fields, of, 'process', 'the process');
     }
@@ -117,10 +124,11 @@ export class NamedRecords implements Adapter {
     const isStatus = typeof word === 'string' && statuses[plain(word)] !== undefined;
     const op = String(record[fields.get('op') ?? ''] ?? '').toLowerCase();
     const asks = asking.includes(op);
-    // What a read saw may be any word, once something else is known to stand there.
+    // The first record that is not a read, or whose result is a status word, decides this. Later
+    // reads may then return any word.
     if (this.#isOutcome === undefined && (isStatus || !asks)) this.#isOutcome = isStatus;
     if (this.#isOutcome !== true || (op === 'cas' && typeof word === 'boolean')) return fields;
-    // Writes may answer "ok" where reads answer what they saw.
+    // Writes may return "ok" in the same field in which reads return their value.
     const isBeside = (record[fields.get('value') ?? ''] ?? null) !== null;
     if (asks && isBeside) this.#isSeenBeside = true;
     if (asks && !isStatus && !this.#isSeenBeside) return fields;
@@ -141,7 +149,7 @@ export class NamedRecords implements Adapter {
 const hasAny = (fields: ReadonlyMap<Field, string>, some: readonly Field[]): boolean =>
   some.some((field) => fields.has(field));
 
-/** The largest integers stand for an end that never came. */
+/** Some programs write the largest 64-bit integer as the end time of a call that never returned. */
 function isNever(time: unknown): boolean {
   const whole = (time as { '#bigint'?: unknown } | null | undefined)?.['#bigint'];
   return whole === '9223372036854775807' || whole === '18446744073709551615';
@@ -184,13 +192,19 @@ function callOf(fields: ReadonlyMap<Field, string>, of: Getter) {
   return { op, key: key ?? null, value: rest.length > 1 ? rest : (rest[0] ?? null) };
 }
 
-/** Without a field for it, what a read saw stands where others have what they wrote. */
+/**
+ * Returns an operation's result. If the record has no result field, a read's result is in the value
+ * field.
+ */
 function resultOf(fields: ReadonlyMap<Field, string>, of: Getter, asks: boolean): unknown {
   const seen = of(fields.has('result') ? 'result' : 'value') ?? null;
   return fields.has('result') || asks ? found(seen) : null;
 }
 
-/** `{value, found}` keeps the empty text and nothing apart. */
+/**
+ * Unwraps a result such as `{value, found}`, which distinguishes an empty string from a missing
+ * key.
+ */
 function found(seen: unknown): unknown {
   if (typeof seen !== 'object' || seen === null || !('value' in seen)) return seen;
   const { value, ...rest } = seen as Readonly<Record<string, unknown>>;

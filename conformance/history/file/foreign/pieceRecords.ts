@@ -1,4 +1,7 @@
-/** The records of a file of JSON or EDN, however they are laid out. */
+/**
+ * Extracts the records of a JSON or EDN file, whether they are on separate lines, in a list or
+ * nested in an object.
+ */
 import { withExactNumbers } from '../../../value/exactJson.ts';
 import { HistoryError } from '../../operation.ts';
 import { HistoryFileError } from '../lineReader.ts';
@@ -38,8 +41,9 @@ export async function* pieceRecords(
 }
 
 /**
- * `{"histories": [...]}`, or one `{"history": [...]}` after the other: what one says is nothing to the
- * others, so the records of one are given. Records by themselves are of one history.
+ * Selects one history from a file that may hold several, either as `{"histories": [...]}` or as a
+ * sequence of `{"history": [...]}` objects. The histories are independent, so only the selected
+ * one's records are returned. Records outside such objects form a single history.
  */
 class ToldApart {
   readonly #wanted: number;
@@ -79,7 +83,7 @@ function ednIn({ text, line }: Piece, name: string): unknown {
   try {
     return new EdnReader(text).next();
   } catch (cause) {
-    throw new HistoryFileError(name, line, `no EDN: ${(cause as Error).message}`, cause);
+    throw new HistoryFileError(name, line, `invalid EDN: ${(cause as Error).message}`, cause);
   }
 }
 
@@ -95,11 +99,14 @@ function jsonIn({ text, line }: Piece, name: string): unknown {
   try {
     return JSON.parse(exact);
   } catch (cause) {
-    throw new HistoryFileError(name, line, `no JSON: ${(cause as Error).message}`, cause);
+    throw new HistoryFileError(name, line, `invalid JSON: ${(cause as Error).message}`, cause);
   }
 }
 
-/** `{"history": [...]}`: an object around the list of the operations. */
+/**
+ * Returns the list of operations inside a wrapper object such as `{"history": [...]}`, if there is
+ * one.
+ */
 function listWithin(record: unknown): readonly unknown[] | undefined {
   const all = Object.values(record as object).filter((value): value is object[] => {
     return Array.isArray(value) && value.length > 0 && value.every(isObject);
@@ -110,7 +117,10 @@ function listWithin(record: unknown): readonly unknown[] | undefined {
   return lists.length === 1 && !isRecord ? lists[0] : undefined;
 }
 
-/** Beside the operations others may be listed: nodes, settings, faults. */
+/**
+ * Tells operations from the other things that a wrapper may list, such as nodes, settings and
+ * faults.
+ */
 function isDone(record: object): boolean {
   const fields = fieldsNamed(Object.keys(record));
   const isNamed = fields.has('op') || fields.has('type') || 'f' in record || 'Input' in record;
@@ -127,13 +137,13 @@ export function firstIn({ init, initial }: Fields): unknown {
 
 interface Piece {
   readonly text: string;
-  /** Where it begins, from 1. */
+  /** The one-based line on which the object starts. */
   readonly line: number;
 }
 
-/** Reports something else where an object is expected. */
+/** Thrown when the file has something else where an object is expected. */
 class NoObject extends Error {
-  override readonly name = 'NoObject';
+  override readonly name = 'ExpectedObjectError';
   readonly line: number;
   readonly found: string;
 
@@ -166,12 +176,12 @@ class PieceReader {
   readonly #comment: string;
   #text = '';
   #at = 0;
-  /** Where the open object begins, or -1. */
+  /** The position at which the current object starts, or -1 between objects. */
   #start = -1;
   #depth = 0;
   #lists = 0;
   #isInText = false;
-  /** How many lines end before `#counted`. */
+  /** The number of line breaks before the position `#counted`. */
   #lines = 0;
   #counted = 0;
 
@@ -181,7 +191,7 @@ class PieceReader {
     this.#comment = syntax === 'json' ? '#' : ';';
   }
 
-  /** The objects that end in this chunk. */
+  /** Adds a chunk, and yields the objects that end in it. */
   *push(chunk: string): Generator<Piece> {
     this.#drop();
     this.#text += chunk;
@@ -199,9 +209,9 @@ class PieceReader {
     }
   }
 
-  /** After the last chunk: the object that is cut off there. */
+  /** Call this after the last chunk. Returns the truncated object at the end, if there is one. */
   end(): Piece | undefined {
-    // A comment may end without a line end.
+    // The last line may be a comment without a line break.
     this.#text += '\n';
     if (this.#start === -1 && !this.#begin(true)) return undefined;
     return { text: this.#text.slice(this.#start), line: this.#lineAt(this.#start) };
@@ -226,7 +236,7 @@ class PieceReader {
     return this.#lines + 1;
   }
 
-  /** Finds where the next object begins; false where the text ends first. */
+  /** Advances to the start of the next object. Returns false if the text ends first. */
   #begin(isLast: boolean): boolean {
     for (;;) {
       this.#before.lastIndex = this.#at;
@@ -253,7 +263,7 @@ class PieceReader {
     throw new NoObject(this.#lineAt(at), found || (this.#text[at] as string));
   }
 
-  /** Advances to the end of the open object; false if the text ends first. */
+  /** Advances to the end of the current object. Returns false if the text ends first. */
   #finish(): boolean {
     const text = this.#text;
     for (;;) {
@@ -291,7 +301,7 @@ class PieceReader {
     }
   }
 
-  /** The text from here is scanned again with the next chunk. */
+  /** Pauses the scan, which resumes at `at` when the next chunk arrives. */
   #wait(at: number): false {
     this.#at = at;
     return false;

@@ -1,7 +1,8 @@
 /**
- * Operations as Go's Porcupine holds them: `{ClientId, Input, Call, Output, Return}`. etcd's
- * robustness tests keep theirs so (`operations.json`); their requests become operations of the
- * etcd model. Other programs' inputs are read where their fields have names that say what they are.
+ * The adapter for operations in the format of Go's Porcupine: `{ClientId, Input, Call, Output,
+ * Return}`. etcd's robustness tests use it in `operations.json`, and their requests become
+ * operations of the etcd model. The inputs of other programs are supported if their fields have
+ * recognizable names.
  */
 import type { Suggested } from '../../columns.ts';
 import { HistoryError } from '../../operation.ts';
@@ -99,7 +100,10 @@ function conditionOf({ Key, ExpectedRevision, ExpectedVersion }: Fields): Fields
   };
 }
 
-/** One step of a transaction; older files have its fields beside its type. */
+/**
+ * Converts one step of a transaction. Older files put its fields next to its type instead of
+ * nesting them.
+ */
 function stepOf(step: Fields): Fields {
   const type = String(step['Type']).replace('-operation', '');
   if (type === 'range') return rangeOf('Range' in step ? recordOf(step['Range']) : step);
@@ -116,13 +120,13 @@ function stepOf(step: Fields): Fields {
   return { op: 'put', key: Key, value: valueOf(Value), ...(LeaseID ? { lease: LeaseID } : {}) };
 }
 
-/** Long values are kept as their hash. */
+/** etcd's tests record a long value as its hash. */
 function valueOf(value: unknown): unknown {
   const { Value = '', Hash } = recordOf(value);
   return Hash ? { hash: Hash } : Value;
 }
 
-/** A transaction that is one put or one delete. */
+/** Returns true for a transaction that is a single unconditional put or delete. */
 function isPlain({ Conditions, OperationsOnSuccess }: Fields): boolean {
   const [first, ...others] = listOf(OperationsOnSuccess).map(stepOf);
   if (first === undefined || others.length > 0 || listOf(Conditions).length > 0) return false;
@@ -136,7 +140,7 @@ interface Answer {
 
 function answerOf(input: Fields, output: Fields): Answer {
   const { Error: error, ClientError, Persisted, PersistedRevision, PartialResponse } = output;
-  // Nobody saw the answer, but the log of the server has it.
+  // The client did not receive the response, but the server's log contains the request.
   if (Persisted === true) return { status: 'ok', result: revisionOf(PersistedRevision) };
   if (ClientError) return { status: 'fail', result: null };
   if (error) return { status: 'info', result: null };
@@ -145,7 +149,7 @@ function answerOf(input: Fields, output: Fields): Answer {
   return { status: 'ok', result: { ...resultOf(input, output), ...revision } };
 }
 
-/** Zero and below stand for a revision that is not told. */
+/** A revision of zero or less means that the revision is unknown. */
 function revisionOf(revision: unknown): Fields {
   return typeof revision === 'number' && revision > 0 ? { revision } : {};
 }
@@ -163,7 +167,7 @@ function resultOf({ Type, Range, Txn }: Fields, output: Fields): Fields {
   return { failed: Failure, results: answers };
 }
 
-/** The answer to a step; one too many has none. */
+/** Converts the result of one step. A result without a matching step is empty. */
 function stepResult(step: Fields | undefined, result: Fields): Fields {
   if (step === undefined || step['op'] === 'put') return {};
   if (step['op'] === 'delete') return { deleted: result['Deleted'] ?? 0 };
@@ -195,7 +199,9 @@ const flags: Readonly<Record<string, readonly [set: string, unset: string]>> = {
 const unknowns = ['unknown', 'indeterminate', 'timeout', 'timedout', 'pending', 'ambiguous'];
 const founds = ['found', 'exists', 'present', 'ok'];
 
-/** A read of zero may have found nothing, so keys start at zero. */
+/**
+ * Go returns the zero value for a missing key, so a read of zero implies that keys start at zero.
+ */
 const isZero = (value: unknown): boolean => value === '' || value === 0;
 
 /**

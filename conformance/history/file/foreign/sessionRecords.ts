@@ -1,7 +1,8 @@
 /**
- * Transactions by session, as checkers of isolation keep them: the lines `w(key,value,session,txn)`
- * of Plume, PolySI and others, and dbcop's JSON. They tell no times, only what came after what in a
- * session, so that places there stand for times.
+ * Reads transactions grouped by session, as isolation checkers store them: the
+ * `w(key,value,session,txn)` lines of Plume, PolySI and others, and dbcop's JSON. These formats
+ * have no timestamps, only the order within each session, so positions in a session serve as
+ * timestamps.
  */
 import { withExactNumbers } from '../../../value/exactJson.ts';
 import { sessionLine } from '../formatOf.ts';
@@ -18,7 +19,7 @@ interface Transaction {
   readonly line: number;
 }
 
-/** What the file writes for a transaction that was aborted. */
+/** The transaction ID that marks an aborted transaction. */
 const aborted = '-1';
 
 export async function* linedSessions(
@@ -56,8 +57,8 @@ function exact(number: string): unknown {
 }
 
 /**
- * A 0 that nobody wrote is what the key began with; so is one that the first transaction wrote,
- * where it wrote nothing else: that one only fills the store.
+ * Replaces 0 with null, the initial value, for every key to which no transaction writes 0. If the
+ * first transaction writes only zeros, it merely initializes the store and is dropped.
  */
 function withInitial(all: readonly Transaction[]): readonly Transaction[] {
   const [first, ...others] = all;
@@ -85,7 +86,7 @@ export async function* jsonSessions(
   try {
     parsed = JSON.parse(withExactNumbers(all).text);
   } catch (cause) {
-    throw new HistoryFileError(name, 1, `no JSON: ${(cause as Error).message}`, cause);
+    throw new HistoryFileError(name, 1, `invalid JSON: ${(cause as Error).message}`, cause);
   }
   const sessions = (
     Array.isArray(parsed) ? parsed : (parsed as { data: unknown }).data
@@ -110,7 +111,10 @@ interface Access {
   readonly version: unknown;
 }
 
-/** `["r", 0, 1]`, or `{"Read": {"variable": 0, "version": 1}}` of older files. */
+/**
+ * Parses an event, which is `["r", 0, 1]`, or `{"Read": {"variable": 0, "version": 1}}` in older
+ * files.
+ */
 function partOf(event: unknown, name: string): Part {
   if (Array.isArray(event) && (event[0] === 'r' || event[0] === 'w'))
     return event as unknown as Part;
@@ -121,7 +125,7 @@ function partOf(event: unknown, name: string): Part {
   throw new HistoryFileError(name, 1, `expected a read or a write, found ${found}`);
 }
 
-/** In our own fields: the places in a session are times there. */
+/** Converts transactions to Bisim's format, using their positions in each session as timestamps. */
 function* placed(transactions: readonly Transaction[]): Iterable<Placed> {
   const ended = new Map<unknown, number>();
   for (const { session, parts, isCommitted, line } of transactions) {

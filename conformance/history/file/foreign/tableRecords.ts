@@ -1,7 +1,8 @@
 /**
- * The rows of a table, as CSV and its kin: fields parted by commas, semicolons, tabs or bars,
- * quoted where they hold one. The first line that names the fields of an operation is the header;
- * titles above it and empty rows are passed over. Empty cells and `null` are missing values.
+ * Reads records from CSV and similar tables. Cells are separated by commas, semicolons, tabs or
+ * bars, and are quoted if they contain the delimiter. The header is the first line that names the
+ * fields of an operation. Titles above it and empty rows are skipped. Empty cells and `null` are
+ * missing values.
  */
 import { headerOf } from '../formatOf.ts';
 import { HistoryFileError } from '../lineReader.ts';
@@ -47,11 +48,11 @@ export async function* tableRecords(
 interface Row {
   readonly row: string;
   readonly line: number;
-  /** No line end follows, as where its writer was stopped. */
+  /** True if no line break follows the row, as when the writer was killed. */
   readonly isCutOff: boolean;
 }
 
-/** A row goes on over the end of a line within quotes. */
+/** Splits the text into rows. A row continues across a line break that is inside quotes. */
 async function* rowsOf(text: TextSource, name: string): AsyncIterable<Row> {
   let rest = '';
   let open = '';
@@ -75,7 +76,7 @@ async function* rowsOf(text: TextSource, name: string): AsyncIterable<Row> {
   if (row !== '') yield { row, line: line + 1, isCutOff: true };
 }
 
-/** No quote is open at its end. */
+/** Returns true if the row does not end inside a quoted cell. */
 const isWhole = (row: string): boolean => row.split('"').length % 2 === 1;
 
 function cellsOf(row: string, delimiter: string): string[] {
@@ -93,12 +94,15 @@ function cellsOf(row: string, delimiter: string): string[] {
   return cells;
 }
 
-/** Longer numbers stay texts: a double may not tell two of them apart. */
+/** Longer numbers remain strings, because two of them could round to the same double. */
 const digitsSure = 15;
 
 const missing = ['', 'null', 'nil', 'none'];
 
-/** Numbers, lists and truth values as what they are; where semicolons part, a comma is a point. */
+/**
+ * Parses a cell as a number, boolean or JSON value if possible. In a file delimited by semicolons,
+ * a comma is a decimal point.
+ */
 function valueOf(cell: string | undefined, delimiter: string): unknown {
   const text = cell?.trim() ?? '';
   const lower = text.toLowerCase();

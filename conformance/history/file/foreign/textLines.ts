@@ -1,9 +1,9 @@
-/** The lines of a text that comes in pieces. */
+/** Splits a stream of text chunks into numbered lines. */
 import type { TextSource } from './foreignHistory.ts';
 
 export interface TextLine {
   readonly text: string;
-  /** From 1. */
+  /** The one-based line number. */
   readonly line: number;
 }
 
