@@ -1,6 +1,6 @@
 /**
- * One history held to any of the consistency models. Only the checker that is asked for is
- * loaded: a cold check of an easy history costs little more than the start of node.
+ * Checks one history against any supported consistency model. Only the requested checker is loaded,
+ * so checking an easy history takes little longer than starting Node.
  */
 import { FAIL, operationsOf, type Columns } from './columns.ts';
 import type { Consistency, IsolationLevel } from './consistency.ts';
@@ -30,8 +30,8 @@ export async function checkHistory(
       return checkSequentialAsync(columns, model, options);
     }
     case 'causal': {
-      const { causalTurns } = await import('./weaker/causal.ts');
-      const work = causalTurns(operationsOf(columns), consistency.level, {
+      const { causalTurns: checkCausalYielding } = await import('./weaker/causal.ts');
+      const work = checkCausalYielding(operationsOf(columns), consistency.level, {
         ...options,
         init,
       });
@@ -95,8 +95,8 @@ async function staleness(columns: Columns, bound: number, init: unknown): Promis
   if (!columns.eventual.includes(1)) {
     throw new HistoryError('no read is marked "eventual": true, so there is no staleness to check');
   }
-  const { eventualReads } = await import('./weaker/eventualReads.ts');
-  const strange = eventualReads(columns, init);
+  const { eventualReads: findInvalidEventualRead } = await import('./weaker/eventualReads.ts');
+  const strange = findInvalidEventualRead(columns, init);
   if (strange !== undefined) return { ...strange, operations: columns.count, steps: 0 };
   const { checkStaleness } = await import('./weaker/staleness.ts');
   const history = operationsOf(columns);
@@ -123,7 +123,10 @@ interface StoreCheckOptions extends CheckOptions {
   readonly signal?: AbortSignal;
 }
 
-/** Up to this many operations, a second pass is cheap. */
+/**
+ * A history with up to this many operations first tries a fast path. If that fails, the second pass
+ * is cheap.
+ */
 const shortMax = 5000;
 
 /**
@@ -141,28 +144,28 @@ async function checkStore(
     return checkLinearizableAsync(given, model, options);
   }
   const columns = { ...given };
-  const by = partitionColumn(columns);
+  const rowPartitions = partitionColumn(columns);
   const operations = columns.count;
   const isKnown = columns.names.every((name) => model.operations.includes(name));
   if (isKnown && operations <= shortMax && options.order !== true && valueSteps !== undefined) {
-    const plain = await inTurns(isPlain(columns, by, valueSteps(columns)), options.signal);
+    const plain = await inTurns(isPlain(columns, rowPartitions, valueSteps(columns)), options.signal);
     if (plain) return { verdict: 'ok', operations, steps: 0 };
   }
   const { allOn } = await import('./search/switches.ts');
-  const { decidedTurns } = await import('./search/decided.ts');
+  const { decidedTurns: decideHistory } = await import('./search/decided.ts');
   const { registerMachine } = await import('./models/kvMachine.ts');
   const machineOf = (all: Columns, partition: Partition): Turns<Machine> =>
     registerMachine(all, partition, registers);
-  const means = { ...options, switches: allOn, by, machineOf };
-  const decided = await inTurns(decidedTurns(columns, model, means), options.signal);
+  const means = { ...options, switches: allOn, rowPartitions, machineOf };
+  const decided = await inTurns(decideHistory(columns, model, means), options.signal);
   const { verdict, steps } = decided.outcome;
   if (verdict === 'ok' && options.order !== true) return { verdict, operations, steps };
-  const { toldTurns } = await import('./linearizability.ts');
-  return inTurns(toldTurns(columns, model, decided, options), options.signal);
+  const { toldTurns: buildResult } = await import('./linearizability.ts');
+  return inTurns(buildResult(columns, model, decided, options), options.signal);
 }
 
-/** Whether every key is legal in the order of its returns. */
-function* isPlain(columns: Columns, by: Int32Array, steps: ValueSteps): Turns<boolean> {
-  const settled = yield* settledRows(columns, by, steps);
+/** Returns true if the operations of every key are legal in the order of their returns. */
+function* isPlain(columns: Columns, rowPartitions: Int32Array, steps: ValueSteps): Turns<boolean> {
+  const settled = yield* settledRows(columns, rowPartitions, steps);
   return settled.every((row, at) => row === 1 || columns.status[at] === FAIL);
 }

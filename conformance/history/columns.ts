@@ -1,7 +1,7 @@
 /**
- * A history as columns of numbers: what the readers produce and the engine reads. Row i of every
- * column is operation i. Values, keys and processes are interned, so a million operations cost
- * a few dozen bytes each and no object.
+ * The columnar form of a history, which the readers produce and the checkers consume. Row i of
+ * every column describes operation i. Values, keys and processes are interned, so an operation
+ * takes a few dozen bytes and no object, even in a history of millions.
  */
 import { HistoryError } from './operation.ts';
 import type { Operation, ProcessName, Status } from './operation.ts';
@@ -32,13 +32,15 @@ export interface Columns {
   readonly to: Int32Array;
   readonly result: Int32Array;
   readonly invoke: Float64Array;
-  /** Infinity for `info`. */
+  /** The time of the response, or Infinity if the status is `info`. */
   readonly end: Float64Array;
   readonly status: Uint8Array;
   readonly eventual: Uint8Array;
-  /** Log positions, NaN where there is none; absent where no operation has one. */
+  /** Log positions, with NaN for an operation that has none. Absent if no operation has one. */
   readonly position?: Float64Array;
-  /** 1-based line of the file each row began on; absent where there was no file. */
+  /**
+   * The one-based line on which each operation starts. Absent if the history is not from a file.
+   */
   readonly line?: Int32Array;
   /** Number of the truncated last line, if `recover` skipped one. */
   readonly torn?: number;
@@ -50,22 +52,22 @@ export interface Columns {
   readonly absent?: ReadonlyMap<string, number>;
   /** Fields of the file that the reader ignored. */
   readonly unread?: readonly string[];
-  /** Processes, keys, values and results by their id. */
+  /** The table that maps IDs to processes, keys, values and results. */
   readonly table: Interner;
 }
 
 export interface Suggested {
-  /** A built-in model, by its name. */
+  /** The name of a built-in model. */
   readonly model?: string;
-  /** What every key begins with. */
+  /** The initial value of every key. */
   readonly init?: unknown;
-  /** True where nothing says who did what, so that each operation is of a process of its own. */
+  /** True if the file names no processes, so each operation was given its own process. */
   readonly nameless?: true;
-  /** True where nothing says when, so that only the order of each process counts. */
+  /** True if the file has no timestamps, so only the order within each process is meaningful. */
   readonly timeless?: true;
 }
 
-/** Columns that grow while a history is read. */
+/** Builds `Columns` incrementally while a history is read. */
 export class ColumnBuilder {
   readonly table = new Interner();
   readonly #names: string[] = [];
@@ -79,7 +81,7 @@ export class ColumnBuilder {
   #eventual: Uint8Array;
   #position: Float64Array | undefined;
   readonly #byToken = new Map<string, number>();
-  /** By row of several attempts: of how many the outcome is not known to be a failure. */
+  /** For each row that has retries, the number of attempts that are not known to have failed. */
   readonly #unknown = new Map<number, number>();
 
   constructor(capacity = 1024) {
@@ -96,8 +98,8 @@ export class ColumnBuilder {
   }
 
   /**
-   * Appends one operation and returns its row. Refuses what no history can hold. A retry (a
-   * token seen before) joins the row of the operation it repeats.
+   * Appends an operation and returns its row. Throws if the operation is malformed. A retry, which
+   * has an idempotency token seen before, is merged into the row of the first attempt.
    */
   add(operation: Operation): number {
     if (operation.token !== undefined) {
@@ -123,12 +125,12 @@ export class ColumnBuilder {
     return row;
   }
 
-  /** The call of the first row. */
+  /** The invocation time of the first row. */
   get firstTime(): number | undefined {
     return this.#count === 0 ? undefined : this.#invoke[0];
   }
 
-  /** Counts the times of all rows from another one. */
+  /** Subtracts `time` from the timestamps of all rows. */
   countFrom(time: number): void {
     for (let row = 0; row < this.#count; row += 1) {
       this.#invoke[row] = (this.#invoke[row] as number) - time;
@@ -136,12 +138,12 @@ export class ColumnBuilder {
     }
   }
 
-  /** The operation name of a row. */
+  /** Returns the operation name of a row. */
   nameOf(row: number): string {
     return this.#names[(this.#ints[1] as Int32Array)[row] as number] as string;
   }
 
-  /** Sets how the operation of a row ended; the event reader calls it when the return comes. */
+  /** Sets the outcome of a row. The event reader calls this when it reaches the return event. */
   finish(row: number, status: Status, end: number | null, result: unknown): void {
     if (end === null && status !== 'info') {
       throw new HistoryError(`operation ${row}: status ${status} without a return`);
@@ -163,14 +165,14 @@ export class ColumnBuilder {
     this.#position[row] = position;
   }
 
-  /** What was written by a row, for the reader of events. */
+  /** Returns the value that a row wrote. */
   valueOf(row: number): unknown {
     return this.table.value((this.#ints[3] as Int32Array)[row] as number);
   }
 
   /**
-   * How one attempt of a row ended. Of several attempts (one token) the earliest answer counts; a
-   * failure counts where every attempt failed.
+   * Records the outcome of one attempt. If a row has several attempts, the earliest successful
+   * response counts, and the row fails only if every attempt failed.
    */
   answer(row: number, status: Status, end: number | null, result: unknown): void {
     const attempts = this.#unknown.get(row);
@@ -189,7 +191,10 @@ export class ColumnBuilder {
     } else if (!answered && unknown === 0) this.finish(row, status, end, result);
   }
 
-  /** An operation sent again took effect once at most, from the first call to the first answer. */
+  /**
+   * Merges a retry into its row. A retried operation takes effect at most once, between its first
+   * call and its first response.
+   */
   #join(row: number, retry: Operation): number {
     this.#sameCall(row, retry);
     if (retry.return !== null && retry.return < retry.invoke) {
@@ -319,7 +324,7 @@ function positionOf(columns: Columns, row: number): { position?: number } {
   return Number.isNaN(position) ? {} : { position };
 }
 
-/** All operations of a history, for the checks that work on objects. */
+/** Returns all operations of a history as objects, for the checkers that do not use columns. */
 export function operationsOf(columns: Columns): Operation[] {
   return Array.from({ length: columns.count }, (_, row) => operationAt(columns, row));
 }

@@ -1,6 +1,6 @@
 /**
- * The consistency models by the names that the command line takes. Which model a history is held
- * to is one value, so that every level is asked for in the same way.
+ * The supported consistency models and their command-line names. A single `Consistency` value
+ * selects the model, so every level is requested in the same way.
  */
 import { HistoryError } from './operation.ts';
 
@@ -73,7 +73,7 @@ export function consistencyNamed(text: string): Consistency {
   throw unknownName(text);
 }
 
-/** True where it matters which operations are of one process. */
+/** Returns true if the consistency model depends on which process ran each operation. */
 export function asksWho(asked: Consistency): boolean {
   if (asked.kind === 'transactions') {
     return asked.level === 'causal' || asked.level.startsWith('strong-session');
@@ -81,7 +81,7 @@ export function asksWho(asked: Consistency): boolean {
   return asked.kind !== 'linearizable' && asked.kind !== 'staleness';
 }
 
-/** True where it matters what had ended when something of another process began. */
+/** Returns true if the consistency model depends on the real-time order between processes. */
 export function asksWhen(asked: Consistency): boolean {
   if (asked.kind !== 'transactions')
     return asked.kind === 'linearizable' || asked.kind === 'staleness';
@@ -93,7 +93,10 @@ export function asksWhen(asked: Consistency): boolean {
   );
 }
 
-/** Transactions are read in a form of their own, whatever model is named. */
+/**
+ * Returns true if `text` names an isolation level. Such a history is read as transactions,
+ * regardless of the requested data model.
+ */
 export function isOfTransactions(text: string): boolean {
   return isolationLevels.some((level) => level === text);
 }

@@ -1,12 +1,14 @@
 /**
- * Values as small integers: equal values have equal ids, so that the engine compares and indexes
- * integers only. Null (and undefined) is id 0. Equality is structural: field order does not
- * matter, and an object of a class of its own is equal to itself alone.
+ * Interns values as small integers. Equal values get equal IDs, so the checkers compare and index
+ * only integers. Null and undefined have ID 0. Equality is structural and ignores field order,
+ * except that a class instance equals only itself.
  */
 
 import { HistoryError } from './operation.ts';
 
-/** Values are taken apart by recursion; deeper ones are refused rather than overflow the stack. */
+/**
+ * Values are interned recursively. Deeper ones are rejected so that they cannot overflow the stack.
+ */
 const depthMax = 500;
 
 export class Interner {
@@ -59,7 +61,10 @@ export class Interner {
     return id;
   }
 
-  /** A text equal for equal structures: the ids of the parts. Undefined: identity decides. */
+  /**
+   * Returns a key that is built from the IDs of the parts, and is the same for equal structures.
+   * Returns undefined for an object that is compared by identity.
+   */
   #structure(value: object): string | undefined {
     if (Array.isArray(value)) return `[${value.map((part) => this.intern(part)).join()}]`;
     if (value instanceof Set) {
@@ -83,7 +88,7 @@ function ascending(a: number, b: number): number {
   return a - b;
 }
 
-/** Structural equality, as interning sees it. */
+/** Compares two values with the interner's structural equality. */
 export function sameValue(a: unknown, b: unknown): boolean {
   if (a === b) return true;
   if (typeof a !== 'object' && typeof b !== 'object') return (a ?? null) === (b ?? null);
@@ -91,7 +96,10 @@ export function sameValue(a: unknown, b: unknown): boolean {
   return table.intern(a) === table.intern(b);
 }
 
-/** A short text for messages; long values are cut in the middle, as they mostly differ at the end. */
+/**
+ * Formats a value briefly for messages. A long value is shortened in the middle, because values
+ * usually differ at the end.
+ */
 export function showValue(value: unknown): string {
   if (value === undefined) return 'null';
   const text = typeof value === 'string' ? JSON.stringify(value) : plain(value);

@@ -1,6 +1,7 @@
 /**
- * Is there an order of the operations, consistent with real time, that the model allows? The
- * entry of the room: columns or operations in, one verdict out. `unknown` is never a pass.
+ * The entry point of the linearizability checker. It decides whether the operations of a history
+ * have an order that respects real time and that the model allows. An `unknown` verdict is never a
+ * pass.
  */
 import { columnTurns } from './columns.ts';
 import type { Columns } from './columns.ts';
@@ -89,7 +90,10 @@ export function checkLinearizable(
   return inOneGo(checkingTurns(history, model, options));
 }
 
-/** Like {@link checkLinearizable}, but yields to the event loop every 20 ms and can be aborted. */
+/**
+ * Like {@link checkLinearizable}, but yields to the event loop about every 10 ms and can be
+ * aborted.
+ */
 export function checkLinearizableAsync(
   history: readonly Operation[] | Columns,
   model: Model,
@@ -98,7 +102,7 @@ export function checkLinearizableAsync(
   return inTurns(checkingTurns(history, model, options), options.signal);
 }
 
-/** The check as a generator that yields every few milliseconds. */
+/** Runs the check as a coroutine that yields every few milliseconds. */
 export function* checkingTurns(
   history: readonly Operation[] | Columns,
   model: Model,
@@ -115,17 +119,18 @@ function* checkedTurns(
 ): Turns<HistoryResult> {
   const switches: Switches = { ...allOn, ...options.switches };
   const model = switches.splitByKey ? given : unsplit(given);
-  // An object of its own: what models keep beside the columns is of this check alone.
+  // Models cache data by the identity of the columns, so a shallow copy keeps that data private to
+  // this check.
   const columns = { ...history };
   const strange = columns.eventual.includes(1) ? eventualReads(columns, model.init) : undefined;
   if (strange !== undefined) return { ...strange, operations: columns.count, steps: 0 };
   yield;
-  const by = switches.splitByKey ? partitionIds(columns, model) : undefined;
-  const decided = yield* decidedTurns(columns, model, { ...options, switches, by, machineOf });
+  const rowPartitions = switches.splitByKey ? partitionIds(columns, model) : undefined;
+  const decided = yield* decidedTurns(columns, model, { ...options, switches, rowPartitions, machineOf });
   return yield* toldTurns(columns, model, decided, options);
 }
 
-/** What a decision says, with the reason where it is no ok. */
+/** Turns a decision into a result, with an explanation unless the verdict is `ok`. */
 export function* toldTurns(
   columns: Columns,
   model: Model,

@@ -1,6 +1,7 @@
 /**
- * What `bisim linearize` does: history files in, for each a verdict; the worst one decides the
- * exit code. Nothing is printed here: the caller gets text and JSON.
+ * The implementation of `bisim linearize`: reads history files and gives each a verdict. The worst
+ * verdict decides the exit code. This module prints nothing, and returns text and JSON to the
+ * caller.
  */
 import { checkHistory } from './checkHistory.ts';
 import { asksWhen, asksWho, consistencyNamed, isolationLevels } from './consistency.ts';
@@ -94,7 +95,7 @@ export async function linearizeFiles(
   return together(files);
 }
 
-/** One file, and each of its histories where it holds several. */
+/** Checks one file. Returns one result for each history that it contains. */
 export async function linearizeEach(
   file: string,
   options: LinearizeOptions,
@@ -102,23 +103,23 @@ export async function linearizeEach(
   try {
     return [await linearizeFile(file, options)];
   } catch (cause) {
-    const { SeveralHistories, numbered } = await import('./file/severalHistories.ts');
+    const { SeveralHistories: MultipleHistoriesError, numbered: formatHistoryPath } = await import('./file/severalHistories.ts');
     // Standard input cannot be read again.
-    if (!(cause instanceof SeveralHistories) || file === '-') throw cause;
+    if (!(cause instanceof MultipleHistoriesError) || file === '-') throw cause;
     const results: FileResult[] = [];
     for (let history = 1; history <= cause.count; history += 1) {
-      const name = numbered(options.name ?? file, history);
-      results.push(await linearizeFile(numbered(file, history), { ...options, name }));
+      const name = formatHistoryPath(options.name ?? file, history);
+      results.push(await linearizeFile(formatHistoryPath(file, history), { ...options, name }));
     }
     return results;
   }
 }
 
-/** One file, read to its end and then checked. */
+/** Reads one history completely and then checks it. */
 export async function linearizeFile(file: string, options: LinearizeOptions): Promise<FileResult> {
-  const begin = nowMs();
-  const asked = consistencyNamed(options.consistency ?? 'linearizable');
-  const given = asked.kind === 'transactions' ? await transactions() : await chosen(options.model);
+  const startMs = nowMs();
+  const requested = consistencyNamed(options.consistency ?? 'linearizable');
+  const given = requested.kind === 'transactions' ? await transactions() : await chosen(options.model);
   const { recover = false, name = file } = options;
   const read = { recover, name, ...(given === undefined ? {} : { model: given }) };
   const columns = await readHistoryFile(file, read);
@@ -127,7 +128,7 @@ export async function linearizeFile(file: string, options: LinearizeOptions): Pr
     throw new HistoryError(`${name}: every operation failed, so there is nothing to check`);
   }
   const { modelFactory, init } = options;
-  const input = { file, columns, asked, begin };
+  const input = { file, columns, requested, startMs };
   if (modelFactory === undefined) {
     const model = await begunWith(given ?? (await fitting(columns, name, init)), init, columns);
     return checkFile(input, { model, notes: [] }, options);
@@ -137,7 +138,7 @@ export async function linearizeFile(file: string, options: LinearizeOptions): Pr
     derived = await modelFactory.build(columns);
   } catch (cause) {
     if (!(cause instanceof ModelLimit)) throw placed(cause, name, columns);
-    const seconds = (nowMs() - begin) / 1000;
+    const seconds = (nowMs() - startMs) / 1000;
     return { ...inconclusive(columns, cause.message), file, model: modelFactory.name, seconds };
   }
   return checkFile(input, derived, options);
@@ -150,24 +151,24 @@ function inconclusive({ count }: Columns, reason: string): HistoryResult {
 interface FileInput {
   readonly file: string;
   readonly columns: Columns;
-  readonly asked: Consistency;
-  /** When reading began, in milliseconds. */
-  readonly begin: number;
+  readonly requested: Consistency;
+  /** The time at which reading started, in milliseconds. */
+  readonly startMs: number;
 }
 
 async function checkFile(
-  { file, columns, asked, begin }: FileInput,
+  { file, columns, requested, startMs }: FileInput,
   { model, notes: modelNotes }: DerivedModel,
   options: LinearizeOptions,
 ): Promise<FileResult> {
   const { name = file } = options;
   if (model.name === 'register') refuseForgottenKeys(columns, name);
   const isTimeless = columns.suggested?.timeless === true;
-  const consistency = overTransactions(asked, model, isTimeless);
+  const consistency = overTransactions(requested, model, isTimeless);
   refuseUntold(columns.suggested ?? {}, consistency, name);
   const { limitMs, maxMemoryBytes, signal, known } = options;
   const sofar = (result: HistoryResult): void =>
-    known?.({ ...result, file, model: model.name, seconds: (nowMs() - begin) / 1000 });
+    known?.({ ...result, file, model: model.name, seconds: (nowMs() - startMs) / 1000 });
   const unfinished: HistoryResult = { ...inconclusive(columns, slow), spent: 'time' };
   sofar(unfinished);
   let violation: HistoryResult | undefined;
@@ -201,7 +202,7 @@ async function checkFile(
     ...timed,
     ...(result.notes ?? []),
   ];
-  const seconds = (nowMs() - begin) / 1000;
+  const seconds = (nowMs() - startMs) / 1000;
   const checked = {
     file,
     model: model.name,
@@ -227,30 +228,33 @@ async function draw(
 ): Promise<string> {
   const { orderLimitMs, timelineData } = await import('./timeline/timelineData.ts');
   const { timelinePage } = await import('./timeline/timelineHtml.tsx');
-  const { describing } = await import('./why/explain.ts');
+  const { describing: describerFor } = await import('./why/explain.ts');
   const isWatched = known !== undefined && limitMs !== Infinity && result.verdict === 'violation';
   const work = timelineData(columns, result, {
     bands: bandsFrom(columns, timeline?.bands ?? []),
-    describe: timeline?.describe ?? (model.describe && describing(model)),
+    describe: timeline?.describe ?? (model.describe && describerFor(model)),
     model: consistency.kind === 'linearizable' ? model : undefined,
     limitMs: Math.min(limitMs / 2, isWatched ? watchedDrawingMs : orderLimitMs),
   });
   return timelinePage(await inTurns(work, signal), result, { ...timeline, title: name });
 }
 
-/** What the level asks has to stand in the file. */
-function refuseUntold(told: Suggested, asked: Consistency, name: string): void {
-  if (told.nameless === true && asksWho(asked)) {
+/** Throws if the consistency model needs processes or timestamps that the file does not have. */
+function refuseUntold(told: Suggested, requested: Consistency, name: string): void {
+  if (told.nameless === true && asksWho(requested)) {
     throw new HistoryError(`${name}: no field contains the process: name it "process"`);
   }
-  if (told.timeless === true && asksWhen(asked)) {
+  if (told.timeless === true && asksWhen(requested)) {
     throw new HistoryError(
       `${name}: the history has no timestamps: choose a level that does not depend on real time`,
     );
   }
 }
 
-/** One register has no key; where there are several, each line names its own. */
+/**
+ * Throws if only some lines have a key. A single register needs none, but with several registers
+ * every line must name one.
+ */
 function refuseForgottenKeys({ absent, count, key, names, table }: Columns, name: string): void {
   const missing = names.flatMap((op) => absent?.get(`${op} key`) ?? []);
   if (missing.length === 0) return;
@@ -264,7 +268,10 @@ function refuseForgottenKeys({ absent, count, key, names, table }: Columns, name
   );
 }
 
-/** A violation is none where only texts differ: of numbers, and of nothing. */
+/**
+ * Runs the check, and repeats it on normalized values if it finds a violation. A violation is not
+ * real if it only comes from reading numbers as strings, or a missing value as a placeholder.
+ */
 async function whateverTexts(
   columns: Columns,
   model: Model,
@@ -273,9 +280,9 @@ async function whateverTexts(
   const result = await check(columns);
   if (result.verdict !== 'violation' || !['kv', 'register', 'queue', 'stack'].includes(model.name))
     return result;
-  const { withNothings, withTexts } = await import('./models/normalizeReads.ts');
-  const found = withNothings(columns);
-  const texts = withTexts(found ?? columns);
+  const { withNothings: placeholdersToNull, withTexts: numbersToStrings } = await import('./models/normalizeReads.ts');
+  const found = placeholdersToNull(columns);
+  const texts = numbersToStrings(found ?? columns);
   const all = texts ?? found;
   if (all === undefined) return result;
   const told = await check(all);
@@ -296,7 +303,7 @@ const numbersRead =
 const slow =
   'time limit reached inside a call to the model: raise --limit, or make its step function faster';
 
-/** An error of the check with the file, and the line where there is one. */
+/** Adds the file name to an error from the check, and the line number if it is known. */
 function placed(cause: unknown, name: string, { line }: Columns): unknown {
   if (!(cause instanceof HistoryError)) return cause;
   if (!(cause instanceof OperationError) || line === undefined) {
@@ -306,7 +313,7 @@ function placed(cause: unknown, name: string, { line }: Columns): unknown {
   return new HistoryFileError(name, line[cause.at] as number, what, cause);
 }
 
-/** Bands in the times of the columns. */
+/** Shifts the timeline's bands by the origin that was subtracted from the history's timestamps. */
 function bandsFrom({ origin }: Columns, bands: readonly Band[]): readonly Band[] {
   if (origin === undefined) return bands;
   const start = Number(origin);
@@ -329,26 +336,29 @@ function tornNote({ torn }: Columns): string[] {
 }
 
 async function fitting(columns: Columns, name: string, init: unknown): Promise<Model> {
-  const { fittingModel } = await import('./models/fittingModel.ts');
-  return fittingModel(columns, name, init !== undefined);
+  const { fittingModel: inferModel } = await import('./models/fittingModel.ts');
+  return inferModel(columns, name, init !== undefined);
 }
 
 async function begunWith(model: Model, init: unknown, columns: Columns): Promise<Model> {
   if (init === undefined && model.name !== 'bank') return model;
-  const { asOpened, withInit } = await import('./models/withInit.ts');
-  return init === undefined ? asOpened(model, columns.names) : withInit(model, init, columns);
+  const { asOpened: withUnknownBalances, withInit } = await import('./models/withInit.ts');
+  return init === undefined ? withUnknownBalances(model, columns.names) : withInit(model, init, columns);
 }
 
-/** Transactions in an order that is linearizable, or sequential, have names of their own. */
-function overTransactions(asked: Consistency, { name }: Model, isTimeless: boolean): Consistency {
-  if (name !== 'transactions' || asked.kind === 'transactions') return asked;
-  if (asked.kind === 'linearizable' && !isTimeless) {
+/**
+ * Maps linearizable, sequential and causal consistency to the equivalent isolation level if the
+ * history consists of transactions.
+ */
+function overTransactions(requested: Consistency, { name }: Model, isTimeless: boolean): Consistency {
+  if (name !== 'transactions' || requested.kind === 'transactions') return requested;
+  if (requested.kind === 'linearizable' && !isTimeless) {
     return { kind: 'transactions', level: 'strict-serializable' };
   }
-  if (asked.kind === 'linearizable' || asked.kind === 'sequential') {
+  if (requested.kind === 'linearizable' || requested.kind === 'sequential') {
     return { kind: 'transactions', level: 'strong-session-serializable' };
   }
-  if (asked.kind === 'causal' && asked.level !== 'causal-memory') {
+  if (requested.kind === 'causal' && requested.level !== 'causal-memory') {
     return { kind: 'transactions', level: 'causal' };
   }
   throw new HistoryError(
@@ -361,7 +371,7 @@ async function transactions(): Promise<Model> {
   return transactionModel;
 }
 
-/** The worst verdict of several files, and its reason. */
+/** Combines the results of several files, reporting the worst verdict and its reason. */
 export function together(files: readonly FileResult[]): LinearizeResult {
   const worst = (wanted: HistoryVerdict): FileResult | undefined =>
     files.find(({ verdict }) => verdict === wanted);
@@ -385,7 +395,7 @@ async function chosen(model: string | Model | undefined): Promise<Model | undefi
   throw new HistoryError(`unknown model "${model}"; expected one of ${modelNames.join(', ')}`);
 }
 
-/** The verdict on one file and its reason, for people. */
+/** Formats the verdict on one file, with its reason and notes. */
 export function headText({
   file,
   verdict,

@@ -1,13 +1,14 @@
 /**
- * What a sequential object does. `Model` is what a user writes; `Machine` is the same for one
- * partition of one history with states and effects as integers, which the engine searches.
- * A model gets its machine from stepMachine.ts, or from kvMachine.ts where it is one of registers.
+ * The interfaces that describe a sequential data type. A user writes a `Model`. The search runs on
+ * a `Machine`, which is a model compiled for one partition of one history, with states and effects
+ * as integers. kvMachine.ts builds the machine for register models, and stepMachine.ts for all
+ * others.
  */
 import type { Columns } from './columns.ts';
 import type { Operation } from './operation.ts';
 import type { Turns } from './turns.ts';
 
-/** What a model looks at to say whether an operation is one of its own. */
+/** The fields that a model inspects to validate an operation. */
 export type Shape = Pick<Operation, 'op' | 'value' | 'result' | 'status'>;
 
 /**
@@ -62,44 +63,61 @@ export interface Model<S = unknown> {
 export type RegisterKind = 'get' | 'put' | 'append' | 'cas' | 'delete';
 
 export interface Registers {
-  /** What the names of the operations mean. */
+  /** Maps each operation name to its kind. */
   readonly kinds: Readonly<Record<string, RegisterKind>>;
-  /** The first value of each. */
+  /** The initial value of every register. */
   readonly init: unknown;
-  /** What delete leaves. */
+  /** The value of a register after a delete. */
   readonly missing: unknown;
 }
 
-/** Operations by their row, states as interned values. */
+/**
+ * A model's transition function, where an operation is a row index and a state is an interned
+ * value.
+ */
 export interface ValueSteps {
   readonly initial: number;
-  /** True where the operation changes no state. */
+  /** Returns true if the operation is read-only. */
   reads(row: number): boolean;
-  /** The state after the operation, or -1 where it is impossible. */
+  /** Returns the state after the operation, or -1 if the operation is illegal in `state`. */
   after(state: number, row: number): number;
 }
 
-/** How a machine begins, where it is asked for a part of a history. */
+/** Options for compiling a machine for a fragment of a history. */
 export interface Start {
-  /** The state before the first operation, instead of the model's own. */
+  /** The state before the first operation. Default: the model's initial state. */
   readonly init?: unknown;
-  /** Every operation does what it does, also where that leads nowhere: to show how far it gets. */
+  /**
+   * Lets every append take effect wherever it is tried, even if later reads rule that out.
+   * Explanations use this to show how far an order can get.
+   */
   readonly plain?: boolean;
 }
 
-/** The operations of one key in event order. Local operation numbers are 0..size-1. */
+/**
+ * The operations of one key, in event order. They have local numbers from 0 to size - 1. A definite
+ * operation is one that completed with `ok`, and an info operation is one whose outcome is unknown.
+ * An entry is the call or the return of a definite operation.
+ */
 export interface Partition {
-  /** Interned partition id. */
+  /** The interned partition ID. */
   readonly key: number;
-  /** Local operation -> row; first the definite ones in call order, then info in call order. */
+  /**
+   * The row of each local operation. Definite operations come first and info operations after them,
+   * each in call order.
+   */
   readonly rows: Int32Array;
+  /** The number of definite operations. */
   readonly definite: number;
-  /** Entries 0..2*definite-1 are the calls and returns in time order. */
+  /**
+   * The entry of each definite operation's call and return. Entries are numbered in time order,
+   * from 0 to 2 * definite - 1.
+   */
   readonly callEntry: Int32Array;
   readonly returnEntry: Int32Array;
-  /** The operation of a call entry; ~operation for a return entry. */
+  /** For each entry, its operation if it is a call, or ~operation if it is a return. */
   readonly entryOp: Int32Array;
-  /** By info operation (from 0): how many entries come before its call. */
+  /** For each info operation, counted from 0, the number of entries before its call. */
   readonly infoAt: Int32Array;
 }
 
@@ -110,31 +128,44 @@ export interface Machine {
    * Each operation's effect (its precondition and update, regardless of process and time), or -1.
    */
   readonly effect: Int32Array;
-  /** By effect: 1 where it never changes a state. */
+  /** For each effect, 1 if it never changes the state. */
   readonly pure: Uint8Array;
-  /** The state after the effect, or -1 where it is impossible. */
+  /** Returns the state after the effect, or -1 if the effect is illegal in `state`. */
   next(state: number, effect: number): number;
-  /** The value of a state, for reports. */
+  /** Formats a state for reports. */
   show(state: number): string;
   /** Static information about the effects; absent for models that only define `step`. */
   readonly known?: KnownEffects;
 }
 
-/** Facts about the effects of register-like models, which the shortcuts of the engine use. */
+/**
+ * Static information about the effects of a register-like model, which the search uses for its
+ * optimizations.
+ */
 export interface KnownEffects {
-  /** How many states there are. */
+  /** The number of states. */
   readonly states: number;
-  /** The state that stands for all values nothing looks for. */
+  /** The single state that represents all values that no operation observes. */
   readonly unread: number;
-  /** By effect: the one state it is legal in, or -1. */
+  /**
+   * For each effect, the only state in which it is legal, or -1 if there is no single such state.
+   */
   readonly needs: Int32Array;
-  /** By effect: the state it always leaves, or -1. */
+  /**
+   * For each effect, the state that it always produces, or -1 if that depends on the previous
+   * state.
+   */
   readonly sets: Int32Array;
-  /** By effect: 1 where it is legal in all states but one (failed cas). */
+  /** For each effect, 1 if it is legal in every state but one, as a failed cas is. */
   readonly observes: Uint8Array;
-  /** By effect: the states it may leave (but the unread one), as made[offset[e]] up to made[offset[e + 1]]. */
+  /**
+   * Effect e can produce the states `made[offset[e]]` up to, but excluding, `made[offset[e + 1]]`.
+   * An append's transitions to the `unread` state are not listed.
+   */
   readonly offset: Int32Array;
   readonly made: Int32Array;
-  /** Beside `made`: the state it leaves that one from, or -1 for any. */
+  /**
+   * For each element of `made`, the state from which the effect produces it, or -1 for any state.
+   */
   readonly madeFrom: Int32Array;
 }

@@ -1,7 +1,7 @@
 /**
- * What a client did and what it saw: one operation of a history, and how operations are made of
- * invoke and return events. Everything else in this room reads these. An operation whose outcome
- * nobody knows is `info`: it may take effect at any time after its invoke, or never.
+ * The operations of a history, which record what each client requested and observed, and their
+ * construction from invoke and return events. An operation with an unknown outcome has the status
+ * `info`: it may take effect at any time after its call, or never.
  */
 import { printable } from './printable.ts';
 import { shareClass } from '../value/sharedClass.ts';
@@ -69,14 +69,19 @@ shareClass(HistoryError, 'HistoryError');
 /** Thrown by a model that exceeds its own limits. The check is then inconclusive. */
 export class ModelLimit extends HistoryError {}
 
-/** One operation of a history that cannot be checked, by its place there. */
+/**
+ * Thrown when one operation makes a history impossible to check. `at` is its index in the history.
+ */
 export class OperationError extends HistoryError {
   readonly at: number;
   readonly #what: string;
   readonly #earlier: number | undefined;
   readonly #next: string;
 
-  /** `earlier`: the operation that it contradicts. `next`: what is expected instead. */
+  /**
+   * `earlier` is the index of the operation that this one contradicts, and `next` describes what is
+   * expected instead.
+   */
   constructor(at: number, what: string, more: { earlier?: number; next?: string } = {}) {
     super('');
     this.at = at;
@@ -86,7 +91,7 @@ export class OperationError extends HistoryError {
     this.message = `operation ${at}: ${this.told((earlier) => `by operation ${earlier}`)}`;
   }
 
-  /** What is wrong, with the earlier operation named as the caller wants it. */
+  /** Formats the problem. The callback formats the reference to the earlier operation. */
   told(name: (earlier: number) => string): string {
     const earlier = this.#earlier === undefined ? '' : ` (first ${name(this.#earlier)})`;
     return `${this.#what}${earlier}${this.#next}`;

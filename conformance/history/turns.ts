@@ -1,19 +1,20 @@
 /**
- * Long work in turns. A check is a generator that yields whenever a few milliseconds may have
- * passed; it is run in one go, or in turns that let others use the thread between them.
+ * Cooperative scheduling for long computations. A check is written as a generator that yields every
+ * few milliseconds. It can then run synchronously, or in time slices between which the event loop
+ * runs.
  */
 export type Turns<T> = Generator<void, T>;
 
-/** How long one turn lasts before others may run. */
+/** The length of a time slice, after which the event loop runs. */
 const turnMs = 10;
 
-/** Steps of a plain loop between two yields: about a millisecond or a few. */
+/** The iterations of a simple loop between two yields, which take a few milliseconds at most. */
 const stepsPerYield = 1 << 13;
 
-/** `if ((at & betweenYields) === 0) yield;` in a loop over operations. */
+/** The bit mask for yielding in a loop over operations, which yields when the masked index is 0. */
 export const betweenYields = stepsPerYield - 1;
 
-/** The same for loops whose steps cut texts, or fill maps. */
+/** The corresponding mask for slower loops, such as those that slice strings or fill maps. */
 export const betweenPieces = 1023;
 
 export function inOneGo<T>(work: Turns<T>): T {
@@ -23,10 +24,13 @@ export function inOneGo<T>(work: Turns<T>): T {
   }
 }
 
-/** In milliseconds, from anywhere: `performance` loads a dozen modules of Node, for a clock. */
+/**
+ * Reads a monotonic clock in milliseconds. It avoids `performance`, which loads a dozen Node
+ * modules.
+ */
 export const nowMs = (): number => Number(process.hrtime.bigint()) / 1e6;
 
-/** `signal` ends the work at the end of a turn. */
+/** Runs a coroutine in time slices. Aborting `signal` stops it at its next yield. */
 export async function inTurns<T>(work: Turns<T>, signal?: AbortSignal): Promise<T> {
   for (let turn = nowMs(); ;) {
     signal?.throwIfAborted();

@@ -1,14 +1,18 @@
 /**
- * A bank: transfer `{from, to, amount}`, which answers true, or false where the balance of `from`
- * would go below zero; deposit `{account, amount}`; read, which answers all balances. All accounts
- * are one object, so nothing is split. An account nobody named has 0.
+ * A model of a bank with three operations:
+ * - transfer `{from, to, amount}` returns true, or false if it would overdraw `from`.
+ * - deposit `{account, amount}` adds to a balance.
+ * - read returns all balances.
+ *
+ * All accounts form one object, so the history is not partitioned. An account that has not been
+ * mentioned has a balance of 0.
  */
 import type { Model, Shape } from '../model.ts';
 import type { Operation } from '../operation.ts';
 
 type Balances = Readonly<Record<string, number>>;
 
-/** Numbers name accounts as well: the balances have them as texts. */
+/** An account may be a number, which becomes a string when used as a key of the balances. */
 type Account = string | number;
 
 interface Transfer {
@@ -17,12 +21,12 @@ interface Transfer {
   readonly amount: number;
 }
 
-/** Accounts may be called `constructor`: only what the record holds itself is a balance. */
+/** Reads only own properties, because an account may be called `constructor`. */
 function balanceOf(balances: Balances, account: Account): number {
   return Object.hasOwn(balances, account) ? (balances[account] as number) : 0;
 }
 
-function moved(balances: Balances, account: Account, by: number): Balances {
+function addToBalance(balances: Balances, account: Account, by: number): Balances {
   return { ...balances, [account]: balanceOf(balances, account) + by };
 }
 
@@ -33,12 +37,12 @@ function step(balances: Balances, operation: Operation): Balances | undefined {
   }
   if (op === 'deposit') {
     const { account, amount } = value as { account: Account; amount: number };
-    return moved(balances, account, amount);
+    return addToBalance(balances, account, amount);
   }
   const { from, to, amount } = value as Transfer;
   const covered = balanceOf(balances, from) >= amount;
   if (status === 'ok' && covered === (result === false)) return undefined;
-  return covered ? moved(moved(balances, from, -amount), to, amount) : balances;
+  return covered ? addToBalance(addToBalance(balances, from, -amount), to, amount) : balances;
 }
 
 function sameBalances(balances: Balances, result: unknown): boolean {
@@ -83,19 +87,19 @@ export function bankModel(init: Balances = {}): Model<Balances> {
 /** Bank accounts with `deposit`, `transfer` and a `read` of all balances. */
 export const bank: Model<Balances> = bankModel();
 
-/** Before the first read: what was moved since the beginning. */
+/** The state before the first read, which holds the net change of each account so far. */
 interface Unseen {
   readonly moved: Balances;
 }
 
 /**
- * The bank where nobody tells the balances at the beginning, as in Jepsen's histories: those that the
- * first read shows, less what was moved before it.
+ * A bank whose initial balances are unknown, as in Jepsen's histories. The first read determines
+ * the balances.
  */
 export const openedBank: Model<Unseen | Balances> = {
   ...bankModel(),
   init: { moved: {} },
-  // Not even reads: the first one settles the balances.
+  // Not even reads are pure, because the first one determines the balances.
   pure: () => false,
   step: (state, operation) => {
     const { moved: before } = state as Unseen;
@@ -104,6 +108,6 @@ export const openedBank: Model<Unseen | Balances> = {
     if (op === 'read') return status === 'info' ? state : (result as Balances);
     if (result === false) return state;
     const { from, to, amount } = value as Transfer;
-    return { moved: moved(moved(before, from, -amount), to, amount) };
+    return { moved: addToBalance(addToBalance(before, from, -amount), to, amount) };
   },
 };

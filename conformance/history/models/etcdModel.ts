@@ -1,11 +1,14 @@
 /**
- * A key-value store with one revision for all of it, as etcd has: every change gives it the next
- * one, and a key remembers the revision that changed it last. The result of an operation tells any
- * of `revision` (the store's, after it), and of what it saw; what it does not tell is not looked at.
+ * A model of etcd's key-value store. The store has one revision, which every change increments, and
+ * each key records the revision of its last change. A result may include `revision` (the store's
+ * revision after the operation) and any of the fields below. Fields that it omits are not checked.
  *
- * get: value, modRevision, version. put. delete: deleted. range `{from, to}` or `{prefix}`: kvs, count.
- * commit `{if: [{key, modRevision}], then: [...], else: [...]}`: failed, results. grant and revoke
- * of a lease by its number. A read at an older revision tells nothing but the revision.
+ * - get returns value, modRevision and version. A read at an older revision is checked only for
+ *   `revision`.
+ * - put returns nothing else, and delete returns deleted.
+ * - range `{from, to}` or `{prefix}` returns kvs and count.
+ * - commit `{if: [{key, modRevision}], then: [...], else: [...]}` returns failed and results.
+ * - grant and revoke take a lease ID.
  */
 import { sameValue } from '../interner.ts';
 import type { Model, Shape } from '../model.ts';
@@ -50,7 +53,7 @@ function step(store: Store, operation: Operation): Store | undefined {
   return agrees({ ...told, revision: after.revision }, result) ? after : undefined;
 }
 
-/** Everything that the result tells is so. */
+/** Returns true if every field of the recorded result matches the model's response. */
 function agrees(told: Fields, result: unknown): boolean {
   return Object.entries((result ?? {}) as Fields).every(([name, seen]) => {
     if (!(name in told)) return true;
@@ -102,7 +105,7 @@ function stepped(store: Store, keys: Store['keys'], { op, key, value, lease }: S
   const name = String(key);
   const there = keys.get(name);
   if (op === 'put') {
-    // A put with a lease that has ended does nothing.
+    // A put with an expired or revoked lease does nothing.
     if (lease !== undefined && !store.leases.has(lease)) return { keys, told: {} };
     const version = (there?.version ?? 0) + 1;
     const entry = { value: value ?? null, modRevision: store.revision + 1, version, lease };
@@ -118,11 +121,11 @@ function stepped(store: Store, keys: Store['keys'], { op, key, value, lease }: S
   if (at !== undefined && at !== store.revision) return { keys, told: {} };
   return {
     keys,
-    told: op === 'get' ? seen(there ?? absent) : ranged(keys, (value ?? {}) as Fields),
+    told: op === 'get' ? visibleFields(there ?? absent) : ranged(keys, (value ?? {}) as Fields),
   };
 }
 
-const seen = ({ value, modRevision, version }: Entry): Fields => ({ value, modRevision, version });
+const visibleFields = ({ value, modRevision, version }: Entry): Fields => ({ value, modRevision, version });
 
 function ranged(keys: Store['keys'], { from, to, prefix, limit }: Fields): Fields {
   const isIn = (name: string): boolean =>
@@ -131,7 +134,7 @@ function ranged(keys: Store['keys'], { from, to, prefix, limit }: Fields): Field
       : name.startsWith(String(prefix));
   const names = [...keys.keys()].filter(isIn).sort();
   const shown = names.slice(0, typeof limit === 'number' && limit > 0 ? limit : undefined);
-  const kvs = shown.map((key) => ({ key, ...seen(keys.get(key) as Entry) }));
+  const kvs = shown.map((key) => ({ key, ...visibleFields(keys.get(key) as Entry) }));
   return { kvs, count: names.length };
 }
 

@@ -1,6 +1,7 @@
 /**
- * The model of a history for which none was named: the operations say it. Lines were read without a
- * model then, so what the model asks of them is checked here, with the same words.
+ * Infers a built-in model from a history's operations when the user names none. The lines were then
+ * read without a model, so the model's requirements on them are checked here, with the same error
+ * messages as in the reader.
  */
 import { OK, operationAt } from '../columns.ts';
 import type { Columns } from '../columns.ts';
@@ -10,10 +11,10 @@ import { HistoryError } from '../operation.ts';
 import { kvModel, missingAs, registerModel } from './kv.ts';
 import { withBigInts } from './seenByModel.ts';
 
-/** In this order: of two that have all operations the first is meant. */
+/** If several of these models support all operations, the first one is chosen. */
 const likely = ['mutex', 'queue', 'stack', 'etcd'];
 
-/** Some of their operations are of the same name. */
+/** These models share operation names, so the results of reads must tell them apart. */
 const shared = ['set', 'counter', 'bank'];
 
 export async function fittingModel(
@@ -28,7 +29,10 @@ export async function fittingModel(
   return model;
 }
 
-/** Most histories are of these two, which need no other model to be loaded. */
+/**
+ * Tries the key-value and register models, which fit most histories, without loading any other
+ * model.
+ */
 function storeOf(columns: Columns, isBegun: boolean): Model | undefined {
   const { names, suggested } = columns;
   if (suggested?.model !== undefined) return undefined;
@@ -40,13 +44,19 @@ function storeOf(columns: Columns, isBegun: boolean): Model | undefined {
   return showsOthers(columns) || isCounter ? undefined : found;
 }
 
-/** Whoever reads 0 and nothing else, while nobody writes or tells the first value, reads a counter. */
+/**
+ * Returns true if the history has only reads, and they all return 0. Without an initial value, that
+ * indicates a counter.
+ */
 function isUntouched(columns: Columns): boolean {
   const seen = readsOf(columns);
   return columns.names.length === 1 && seen.length > 0 && seen.every((each) => each === 0);
 }
 
-/** Other objects have `read` too, and `write`: then reads show lists or maps that nobody wrote. */
+/**
+ * Other data types have `read` and `write` too. Returns true if reads return lists or maps although
+ * none were written, which rules out a register.
+ */
 function showsOthers(columns: Columns): boolean {
   const { count, op, names, value, table } = columns;
   const isStructure = (each: unknown): boolean => typeof each === 'object' && each !== null;
@@ -81,7 +91,10 @@ async function modelOf(columns: Columns): Promise<Model | undefined> {
   return shownBy(seen[0]).filter(has).map(modelNamed)[0];
 }
 
-/** Counters begin at 0, and nobody sets them: others are numbers in a store. */
+/**
+ * Returns true if the history is of a numeric store and not a counter. A counter starts at 0, so it
+ * never reads as null, and it is never assigned or deleted.
+ */
 function counts({ names, op, status, result, count }: Columns): boolean {
   if (!names.includes('increment') && !names.includes('decrement')) return false;
   if (['put', 'write', 'delete'].some((name) => names.includes(name))) return true;
@@ -92,17 +105,20 @@ function counts({ names, op, status, result, count }: Columns): boolean {
   return false;
 }
 
-/** All rows that were written; two values may as well be one with its version. */
+/**
+ * Returns true if a read looks like a list of all written elements. A pair could instead be one
+ * value with its version.
+ */
 const isOfRows = (seen: unknown): boolean => Array.isArray(seen) && seen.length !== 2;
 
-/** Sets, counters and banks are told apart by what reads show. */
+/** Returns the models that could have produced this result of a read. */
 function shownBy(seen: unknown): readonly string[] {
   if (seen === undefined) return ['set', 'bank'];
   if (typeof seen === 'number') return ['counter'];
   return Array.isArray(seen) ? ['set'] : ['bank'];
 }
 
-/** What reads saw; sets and counters have the same operations otherwise. */
+/** Returns the non-null results of all successful `read` operations. */
 function readsOf({ count, op, names, result, status, table }: Columns): unknown[] {
   const read = names.indexOf('read');
   const seen: unknown[] = [];
@@ -114,8 +130,8 @@ function readsOf({ count, op, names, result, status, table }: Columns): unknown[
 }
 
 async function noModel(names: readonly string[]): Promise<string> {
-  const { isOfLogs, logsRefused } = await import('./logWorkload.ts');
-  if (isOfLogs(names)) return logsRefused;
+  const { isOfLogs: isLogWorkload, logsRefused: logWorkloadError } = await import('./logWorkload.ts');
+  if (isLogWorkload(names)) return logWorkloadError;
   const { modelNamed, modelNames } = await import('./models.ts');
   const next = 'pass a file that exports a model: --model ./model.ts';
   const knows = (name: string, op: string): boolean =>
@@ -140,9 +156,9 @@ function refuseAbsent({ absent, names }: Columns, model: Model, file: string): v
 }
 
 async function refuseMisfits(columns: Columns, model: Model, file: string): Promise<void> {
-  const { seenByModel } = await import('./seenByModel.ts');
+  const { seenByModel: toModelOperation } = await import('./seenByModel.ts');
   for (let row = 0; row < columns.count; row += 1) {
-    const refused = model.refuses?.(seenByModel(operationAt(columns, row)));
+    const refused = model.refuses?.(toModelOperation(operationAt(columns, row)));
     if (refused === undefined) continue;
     throw new HistoryFileError(file, columns.line?.[row] ?? 0, refused);
   }

@@ -1,7 +1,9 @@
 /**
- * A user's model, watched while it is stepped. What must hold: a model that throws, answers with a
- * promise, changes the state it was given or answers one question in two ways ends the check with
- * its name and the operation, and decides no verdict.
+ * Wraps a user's model with runtime checks.
+ *
+ * Invariant: if the model throws, returns a promise, mutates its input state or is found to be
+ * nondeterministic, the check stops with an error that names the model and the operation. It gives
+ * no verdict.
  */
 import { operationText } from '../why/operationText.ts';
 import { Interner } from '../interner.ts';
@@ -9,12 +11,15 @@ import type { Model } from '../model.ts';
 import { HistoryError } from '../operation.ts';
 import type { Operation } from '../operation.ts';
 
-/** So many steps of each operation are taken twice, and the state compared before and after. */
+/**
+ * The first this many steps of each operation name are run twice, and checked for mutation of the
+ * state.
+ */
 const watchedMax = 32;
 
 const known = new WeakMap<Model, Model>();
 
-/** What steps a model, with its functions watched. */
+/** Returns a cached wrapper of the model whose functions are checked. */
 export function guarded(model: Model): Model {
   const there = known.get(model) ?? watching(model);
   known.set(model, there);
@@ -98,7 +103,7 @@ function agree(model: Model, one: unknown, other: unknown): boolean {
   }
   if (model.hash !== undefined) return hashed(model, one) === hashed(model, other);
   const table = new Interner();
-  // An object of a class is equal to itself alone: nothing can be compared.
+  // Class instances are compared by identity, so two results cannot be compared.
   return isOfClass(one) || table.intern(one) === table.intern(other);
 }
 

@@ -1,8 +1,8 @@
 /**
- * The key-value model: get, put, append, cas, delete on each key apart. Missing is null, unless a
- * store reads it as something else (`missingAs`). A cas
- * whose result is false has only read: it saw a value other than its `from`. The result of put,
- * append and delete is not looked at. append joins texts; anything else becomes a list.
+ * The key-value and register models, with get, put, append, cas and delete on independent keys. A
+ * missing key reads as null, unless the store returns something else for it (see `missingAs`). A
+ * cas whose result is false is a read that saw a value other than its `from`. The results of put,
+ * append and delete are ignored. An append concatenates strings, and otherwise builds a list.
  */
 import { INFO, OK, type Columns } from '../columns.ts';
 import { sameValue } from '../interner.ts';

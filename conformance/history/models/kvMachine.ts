@@ -1,8 +1,9 @@
 /**
- * Registers as integers: the machine of one key of the key-value model, and of the register.
- * States are the relevant values (see `appendSteps`) and one for all others; effects are numbered
- * by what they do: put v, get v, failed cas on v, append a piece, cas of a pair. delete is put
- * of what a missing key reads as. Operations with one effect are interchangeable but for their times.
+ * Compiles one key of the key-value or register model to a `Machine` on integers. There is one
+ * state for each relevant value (see `appendSteps`), and one "unread" state for all other values.
+ * Effects are numbered in this order: put v, get v, failed cas on v, append of a piece (an appended
+ * value), and cas of a pair. A delete is a put of the missing value. Operations with the same
+ * effect differ only in their timing.
  */
 import { INFO, type Columns } from '../columns.ts';
 import { sameValue, showValue, type Interner } from '../interner.ts';
@@ -12,9 +13,12 @@ import { betweenPieces, betweenYields, type Turns } from '../turns.ts';
 import { appended } from './kv.ts';
 
 interface RegisterDialect extends Registers {
-  /** Appends are not held to the one step that the reads leave them. */
+  /** If true, an append is not restricted to the one step that the reads allow. */
   readonly plain?: boolean;
-  /** All zero, as long as the value table; used while compiling and zero again afterwards. */
+  /**
+   * A zeroed array at least as long as the value table. Compilation uses it and then zeroes it
+   * again.
+   */
   readonly scratch: { zeros: Int32Array };
 }
 
@@ -37,7 +41,7 @@ export function registerMachine(
   return KvMachine.compile(columns, partition, dialect);
 }
 
-/** An info get has no effect: its operation is never tried. */
+/** The effect of a get with an unknown outcome, which the search never tries. */
 const none = -1;
 
 class KvMachine implements Machine {
@@ -48,17 +52,23 @@ class KvMachine implements Machine {
   readonly #columns: Columns;
   readonly #missing: number;
   readonly #kinds: readonly (RegisterKind | undefined)[];
-  /** Local value -> interned value, for the relevant ones. */
+  /** The interned value of each relevant state. */
   #values: readonly number[] = [];
-  /** The state of all values nobody looks for; also the number of relevant values. */
+  /**
+   * The state that represents all values that no operation observes. It also equals the number of
+   * relevant values.
+   */
   #unread = 0;
-  /** Where the effects of append and of cas begin. */
+  /** The numbers of the first append effect and the first cas effect. */
   #appendBase = 0;
   #casBase = 0;
   readonly #pieces = new Map<number, number>();
-  /** Pieces that can lead to a relevant state. All others leave the unread one, as a put can. */
+  /**
+   * The pieces that can lead to a relevant state. Appending any other piece acts like a put of the
+   * unread state.
+   */
   readonly #seen = new Set<number>();
-  /** state * pieces + piece -> state, where that is a relevant one. */
+  /** Maps state * piece count + piece to the next state, if that state is relevant. */
   readonly #appends = new Map<number, number>();
   readonly #from: number[] = [];
   readonly #to: number[] = [];
@@ -81,8 +91,8 @@ class KvMachine implements Machine {
   }
 
   /**
-   * Between two yields the scratch column may be in use: who compiles in turns compiles the keys
-   * of one history one after the other.
+   * The scratch array may be in use across a yield, so the caller must compile the keys of a
+   * history one at a time.
    */
   *#compile(partition: Partition, dialect: RegisterDialect): Turns<void> {
     const { scratch } = dialect;
@@ -139,7 +149,10 @@ class KvMachine implements Machine {
     return showValue(this.#columns.table.value(this.#values[state] as number));
   }
 
-  /** Local id + 1 by interned value; 0 for what is not relevant. */
+  /**
+   * Fills the scratch array with the state + 1 of each relevant interned value. Other entries
+   * remain 0.
+   */
   #locals(scratch: { zeros: Int32Array }): Int32Array {
     const { size } = this.#columns.table;
     if (scratch.zeros.length < size) scratch.zeros = new Int32Array(size + (size >> 2));
@@ -158,7 +171,10 @@ class KvMachine implements Machine {
     return this.#pieces.get(value) as number;
   }
 
-  /** The values that operations look for, marked in `seen` too; and the pieces they append. */
+  /**
+   * Returns the values that operations observe, and marks them in `seen`. Also collects the
+   * appended pieces.
+   */
   *#look(partition: Partition, seen: Int32Array): Turns<number[]> {
     const { value, result, op, status } = this.#columns;
     const values: number[] = [];
@@ -181,7 +197,7 @@ class KvMachine implements Machine {
     return values;
   }
 
-  /** Appends that can only be one step, by piece. */
+  /** Finds the appends that can only be one particular step, and returns those steps by piece. */
   *#forced(partition: Partition, steps: readonly Step[], init: number): Turns<Map<number, Step>> {
     const { value, to, result, op, status, table } = this.#columns;
     const needed = new Set<number>();
@@ -279,9 +295,9 @@ class KvMachine implements Machine {
 }
 
 interface MakerCounts {
-  /** By interned value: puts of it and cas to it, of any outcome but a failed one. */
+  /** For each interned value, the number of puts and cas operations that may have written it. */
   readonly written: ReadonlyMap<number, number>;
-  /** By interned piece: how many operations append it. */
+  /** For each interned piece, the number of operations that append it. */
   readonly appended: ReadonlyMap<number, number>;
 }
 
@@ -351,14 +367,15 @@ interface Step {
 }
 
 /**
- * Adds to `relevant` the values that lead to it by appending, and returns all such steps.
- * `relevant` and `pieces` are interned values.
+ * Adds to `relevant` the values that lead to a relevant value by appending, and returns all such
+ * steps. `relevant` and `pieces` are interned values.
  *
- * A value is relevant if an operation looks for it (a get that saw it, or a cas that expects it,
- * whatever its outcome), or if appending one of the pieces makes it relevant. All other values form
- * one state, "unread". In that state every get is illegal, a cas finds another value, a put has its
- * usual effect, and an append leaves an unread state again. No future therefore distinguishes two
- * unread states, and states stay few however long the strings grow.
+ * A value is relevant if an operation observes it (a get that returned it, or a cas that expects
+ * it, whatever its outcome), or if appending one of the pieces makes it relevant. All other values
+ * form one state, "unread". In that state every get is illegal, a cas finds another value, a put
+ * has its usual effect, and an append produces an unread value again. No later operation can
+ * therefore distinguish two unread values, and the number of states stays small however long the
+ * strings grow.
  */
 function* appendSteps(
   table: Interner,
@@ -386,7 +403,7 @@ function* appendSteps(
   return steps;
 }
 
-/** Every way in which `whole` may be something with a piece appended. */
+/** Yields every way to split `whole` into a previous value and an appended piece. */
 function* lastPieces(
   table: Interner,
   whole: unknown,

@@ -1,4 +1,7 @@
-/** Jepsen's workload of logs with offsets, as Kafka has them: known, and not checked here. */
+/**
+ * Recognizes Jepsen's Kafka workload (logs with offsets), which Bisim cannot check, in order to
+ * give a helpful error.
+ */
 const operations = [
   'send',
   'poll',
@@ -17,7 +20,9 @@ export function isOfLogs(names: readonly string[]): boolean {
   return names.includes('poll') && names.every((name) => operations.includes(name));
 }
 
-/** `["send", key, value]` and `["poll"]`, the parts of its transactions. */
+/**
+ * Recognizes a transaction of that workload, whose parts are `["send", key, value]` and `["poll"]`.
+ */
 export function hasLogParts(value: unknown): boolean {
   if (!Array.isArray(value) || value.length === 0) return false;
   return value.every((part) => Array.isArray(part) && ['send', 'poll'].includes(part[0] as string));

@@ -1,7 +1,8 @@
 /**
- * Who and when: most models do not ask, so operations that differ in nothing else are one effect,
- * which the search needs to try only once. A model may ask: a lock knows its owner. It is handed
- * operations that tell when it looks, and is then checked anew with what it looks at told apart.
+ * Tracks which metadata fields of an operation, such as its process or timestamps, a model reads.
+ * Most models read none, so operations that differ only in those fields share one effect, which the
+ * search tries only once. Some models do read them: a lock needs to know its owner. Getters record
+ * which fields the model reads, and the check restarts with those fields included in the effect.
  */
 import type { Model } from '../model.ts';
 import type { Operation } from '../operation.ts';
@@ -11,7 +12,7 @@ type Field = 'process' | 'invoke' | 'return' | 'eventual' | 'position';
 
 export type LookedAt = Set<Field>;
 
-/** What a model was seen to look at, in any check so far. */
+/** The fields that each model has read in any check so far. */
 const known = new WeakMap<Model, LookedAt>();
 
 export function lookedAtBy(model: Model): LookedAt {
@@ -20,10 +21,13 @@ export function lookedAtBy(model: Model): LookedAt {
   return there;
 }
 
-/** The machine has taken operations for one that the model tells apart. */
+/**
+ * Thrown when the model reads a field that the machine ignored when it merged operations into
+ * effects.
+ */
 export class LooksAtMore extends Error {}
 
-/** The operation, which notes what of it is looked at. */
+/** Wraps an operation so that reading a metadata field adds its name to `looks`. */
 export function watched(operation: Operation, looks: LookedAt): Operation {
   const { op, key, value, result, status } = operation;
   const told = <F extends Field>(field: F): Operation[F] => {
@@ -54,7 +58,7 @@ export function watched(operation: Operation, looks: LookedAt): Operation {
   };
 }
 
-/** Does the work again for as long as the model is seen to look at more. */
+/** Runs `work`, and restarts it whenever the model reads a new field. */
 export function* distinguishing<T>(work: () => Turns<T>): Turns<T> {
   for (;;) {
     try {

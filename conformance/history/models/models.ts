@@ -1,4 +1,4 @@
-/** The small built-in data types, and all built-in models by their name on the command line. */
+/** The small built-in data types, and the registry of all built-in models by command-line name. */
 import { Interner, sameValue } from '../interner.ts';
 import type { Model, Shape } from '../model.ts';
 import type { Operation } from '../operation.ts';
@@ -37,7 +37,7 @@ export const counter: Model<number> = {
 
 function mutexStep(isHeld: boolean, { op, result, status }: Operation): boolean | undefined {
   const changes = op === 'acquire' ? !isHeld : isHeld;
-  // An operation with an unknown outcome may have found nothing to do.
+  // An operation with an unknown outcome may have had no effect.
   if (status === 'info') return changes ? !isHeld : isHeld;
   return changes === (result !== false) ? (changes ? !isHeld : isHeld) : undefined;
 }
@@ -193,7 +193,7 @@ function setStep(members: Members, operation: Operation): Members | undefined {
 
 const table = new Interner();
 
-/** Members in any order are one state. */
+/** Hashes a set so that the order of its members does not matter. */
 function hash(members: Members): string {
   const ids = members.map((member) => table.intern(member));
   return ids.sort((a, b) => a - b).join();

@@ -1,6 +1,7 @@
 /**
- * An operation as a model sees it. Integers beyond 2^53, which a file's reader keeps as
- * `{"#bigint": "…"}`, are BigInts: as objects any two of them look the same as text.
+ * Prepares an operation for a model. The file reader stores integers beyond 2^53 as `{"#bigint":
+ * "…"}`. These are converted to BigInts, because any two such objects would look the same when
+ * converted to a string.
  */
 import type { Operation } from '../operation.ts';
 
@@ -13,7 +14,10 @@ export function seenByModel<O extends Partial<Seen>>(operation: O): O {
   return same ? operation : { ...operation, ...seen };
 }
 
-/** The very same value where it holds no such integer. */
+/**
+ * Converts every `#bigint` object in a value. Returns the same value, not a copy, if it contains
+ * none.
+ */
 export function withBigInts(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value;
   if (Array.isArray(value)) {

@@ -1,7 +1,8 @@
 /**
- * A machine for any model that only has `step`: states and effects are interned, and each
- * (state, effect) is stepped once. An effect is the operation without process and times, unless
- * the model looks at them (lookedAt.ts); of an info operation also without its result.
+ * A `Machine` for any model that defines only `step`. States and effects are interned, and the
+ * result of each (state, effect) pair is memoized. An effect is an operation without its process
+ * and timestamps, unless the model reads them (see conformance/history/models/lookedAt.ts). The
+ * effect of an info operation also excludes its result.
  */
 import { operationAt } from '../columns.ts';
 import type { Columns } from '../columns.ts';
@@ -23,7 +24,10 @@ class StepMachine implements Machine {
   readonly #columns: Columns;
   readonly #partition: Partition;
   readonly #model: Model;
-  /** One operation of each effect; they differ only in what the model does not look at. */
+  /**
+   * One representative operation per effect. The others differ only in fields that the model does
+   * not read.
+   */
   readonly #samples: Operation[] = [];
   readonly #looks: LookedAt;
   readonly #states: unknown[] = [];
@@ -41,7 +45,7 @@ class StepMachine implements Machine {
     this.#state(init);
   }
 
-  /** Numbers the effects; to be done once, before anything is asked. */
+  /** Numbers the effects. Call this once, before any other method. */
   *compile(): Turns<void> {
     const { rows } = this.#partition;
     const effects = new Interner();
@@ -99,7 +103,10 @@ class StepMachine implements Machine {
   }
 }
 
-/** The model's own machine, that of its registers, or one that steps it. */
+/**
+ * Compiles a model for one partition, using the register machine, the model's own `compile`, or
+ * else `step`.
+ */
 export function* machineOf(
   columns: Columns,
   partition: Partition,
@@ -108,7 +115,7 @@ export function* machineOf(
 ): Turns<Machine> {
   const { registers } = model;
   if (registers !== undefined) return yield* registerMachine(columns, partition, registers, start);
-  // It knows no other first state than the model's.
+  // A custom machine always starts in the model's initial state.
   if (model.compile !== undefined && start.init === undefined)
     return yield* model.compile(columns, partition);
   const machine = new StepMachine(columns, partition, guarded(model), start);
@@ -116,7 +123,7 @@ export function* machineOf(
   return machine;
 }
 
-/** The model over all partitions at once, for checking without splitting. */
+/** Combines a model's partitions into one state, to check a history without splitting it by key. */
 export function unsplit(model: Model): Model {
   const { partition } = model;
   if (partition === undefined) return model;

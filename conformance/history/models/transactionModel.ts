@@ -1,7 +1,7 @@
 /**
- * What a history of transactions may hold: `txn` with a list of reads and writes, and as many
- * results as it has reads. It is read like any model's history, but no order is stepped through:
- * transactions.ts works on dependencies.
+ * The model that validates a history of transactions: each operation is a `txn` with a list of
+ * reads and writes, and one result per read. It is used only to read the history. Its `step` is
+ * never searched, because transactions.ts checks a dependency graph instead.
  */
 import type { Model, Shape } from '../model.ts';
 import { hasLogParts, logsRefused } from './logWorkload.ts';

@@ -1,4 +1,4 @@
-/** A model that begins in another state than its own: `--init` of the command line. */
+/** Returns a copy of the model with another initial state, as set by `--init`. */
 import { bankModel, openedBank } from './bankModel.ts';
 import { kvModel, missingAs, registerModel } from './kv.ts';
 import type { Columns } from '../columns.ts';
@@ -22,12 +22,15 @@ export function withInit(model: Model, init: unknown, columns: Columns): Model {
   }
 }
 
-/** A bank into which nobody pays begins with balances that only reads tell. */
+/** A bank history without deposits must start with balances that only its reads reveal. */
 export function asOpened(model: Model, operations: readonly string[]): Model {
   return model.name === 'bank' && !operations.includes('deposit') ? openedBank : model;
 }
 
-/** Of the built-in models a state has one shape; whoever wrote a model knows its own. */
+/**
+ * Checks that the initial state has the shape that a built-in model expects. The state of a custom
+ * model is not checked.
+ */
 function stateLike(own: unknown, init: unknown, { name }: Model): unknown {
   if (!['set', 'queue', 'stack', 'counter', 'numbers', 'mutex', 'bank'].includes(name)) return init;
   if (shapeOf(own) === shapeOf(init)) return init;

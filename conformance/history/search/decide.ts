@@ -1,6 +1,7 @@
 /**
- * One partition decided: the shortcuts first (zones, then a stale read), then the search. What
- * the search calls a violation is searched again under a second seed before it is believed.
+ * Decides whether one partition is linearizable. It tries the shortcuts first (zones, then stale
+ * reads), and then the search. A hash collision can make the search report a false violation, so
+ * every violation is confirmed with a second seed.
  */
 import type { Machine, Partition } from '../model.ts';
 import { narrowed } from './narrow.ts';
@@ -15,7 +16,7 @@ import { zoneClash } from './zones.ts';
 import type { ZoneClash } from './zones.ts';
 
 const secondSeed = 0x5bd1e995;
-/** Steps of search between two yields. */
+/** The number of search steps between two yields. */
 const sliceSteps = 1000;
 
 export class Decision {
@@ -38,7 +39,7 @@ export class Decision {
     this.#seed = seed;
   }
 
-  /** The shortcuts are tried at once; the search is for run(). */
+  /** Creates a decision and tries the shortcuts. The search starts only when `run` is called. */
   static *of(
     partition: Partition,
     machine: Machine,
@@ -58,18 +59,18 @@ export class Decision {
     return (this.#search?.memoryBytes ?? 0) + 48 * this.partition.rows.length;
   }
 
-  /** The search, where the shortcuts did not decide. */
+  /** The search, or undefined if it has not been needed. */
   get search(): Search | undefined {
     return this.#search;
   }
 
-  /** The rows of the best order that the search has found. */
+  /** Returns the rows of the best order that the search has found. */
   bestRows(): number[] {
     const { rows } = this.#spans?.partition ?? this.partition;
     return Array.from(this.#search?.best ?? [], (op) => rows[op] as number);
   }
 
-  /** Goes on for about `steps` steps of search. */
+  /** Continues the search for about `steps` steps. */
   *run(steps: number): Turns<SearchVerdict> {
     if (this.#quick !== undefined) return this.#quick;
     if (this.#search === undefined) {

@@ -1,7 +1,7 @@
 /**
- * The verdict on a history, without its reason: each partition is decided, all within one budget. It
- * loads nothing that explains, or that steps other models: most histories are ok, and of a key-value
- * store.
+ * Decides the verdict on a history, without explaining it, by deciding all of its partitions within
+ * one budget. It imports no code for explanations or for other models, because most histories are
+ * valid and come from a key-value store.
  */
 import type { Columns } from '../columns.ts';
 import type { CheckOptions } from '../linearizability.ts';
@@ -15,31 +15,34 @@ import type { Switches } from './switches.ts';
 import { settledRows } from './timeOrder.ts';
 
 export interface Decided {
-  /** Of a key that was legal at first sight only where an order is wanted. */
+  /**
+   * The partitions that needed a decision. Keys that a fast path accepted are omitted, unless an
+   * order was requested.
+   */
   readonly parts: readonly Partition[];
   readonly outcome: Outcome;
-  /** When the limit is reached, on the clock of performance.now(). */
+  /** The deadline, on the clock of `performance.now()`. */
   readonly untilMs: number;
 }
 
 interface Means extends CheckOptions {
   readonly switches: Switches;
-  /** Rows to their partition; absent where the history is not split. */
-  readonly by: Int32Array | undefined;
+  /** The partition ID of each row, or undefined if the history is not split. */
+  readonly rowPartitions: Int32Array | undefined;
   readonly machineOf: (columns: Columns, partition: Partition, model: Model) => Turns<Machine>;
 }
 
 export function* decidedTurns(columns: Columns, model: Model, means: Means): Turns<Decided> {
-  const { by, machineOf, switches, seed = 1, limitMs = Infinity } = means;
+  const { rowPartitions, machineOf, switches, seed = 1, limitMs = Infinity } = means;
   const untilMs = performance.now() + limitMs;
   refuseUnknown(columns, model);
   const steps =
     switches.timeOrder && means.order !== true ? model.valueSteps?.(columns) : undefined;
-  const settled = steps === undefined ? columns.eventual : yield* settledRows(columns, by, steps);
-  // The sweep leaves long keys to the search, and so does this.
+  const settled = steps === undefined ? columns.eventual : yield* settledRows(columns, rowPartitions, steps);
+  // If the sweep was skipped because keys have many operations, the short search is skipped too.
   const isShort = steps !== undefined && settled !== columns.eventual;
   const parts: Partition[] = [];
-  for (const part of yield* partitions(columns, by, settled)) {
+  for (const part of yield* partitions(columns, rowPartitions, settled)) {
     if (!isShort || !isSoonLegal(part, steps)) parts.push(part);
     yield;
   }
@@ -66,7 +69,7 @@ function refuseUnknown(columns: Columns, model: Model): void {
 
 interface Budget {
   readonly maxSteps: number;
-  /** On the clock of performance.now(). */
+  /** The deadline, on the clock of `performance.now()`. */
   readonly untilMs: number;
   readonly maxMemoryBytes: number;
   readonly rounds: boolean;
@@ -75,7 +78,7 @@ interface Budget {
 export interface Outcome {
   readonly verdict: 'ok' | 'violation' | 'unknown';
   readonly steps: number;
-  /** The decision that failed, or those left open. */
+  /** The decision that found a violation, or those that are still undecided. */
   readonly left: readonly Decision[];
   readonly spent?: 'steps' | 'time' | 'memory';
 }

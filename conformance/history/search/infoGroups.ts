@@ -1,29 +1,33 @@
 /**
- * Operations of unknown outcome. They return never, so they are collapsed to (effect, how many
- * used): of one effect the earliest called goes first (see search.ts). And they are tried only where
- * something observes them.
+ * Handles info operations (those with an unknown outcome) in the search. They never return, so
+ * those with the same effect form a group that is used in call order, and only a count per group is
+ * needed (see search.ts). They are tried on demand: only if an operation in the window, the set
+ * that may be linearized next, would observe them.
  *
- * Why on demand loses nothing: take a way to finish. If an info operation in it is followed at
- * once by an operation that does not look at the state (a put, a delete) or by nothing, leave it
- * out: it never took effect, and every state seen stays. Repeat. What remains is followed at once
- * by an observer that is in the window already now, as taking an info operation does not move
- * the window: a get or cas that needs the state just made, a failed cas or an append, or another
- * info operation, which is observed in its turn. (An append that leaves an unread state observes nothing, and asks for the states it
- * would leave a relevant one from.) So only those that make a state some operation
- * of the window needs (through a chain of info cas perhaps) are tried.
+ * This loses no linearization. Take any way to finish. If an info operation in it comes last, or is
+ * directly followed by an operation that ignores the state (a put or a delete), remove it: it never
+ * took effect, and every observed state is unchanged. Repeat this. Each remaining info operation is
+ * directly followed by an observer, which is already in the window because taking an info operation
+ * does not move the window. The observer is a get or cas that needs the state just produced, a
+ * failed cas, an append, or another info operation that is itself observed. (An append that
+ * produces the unread state observes nothing, and demands the states from which it would produce a
+ * relevant one.) It is therefore enough to try the info operations that produce a state that some
+ * operation in the window needs, possibly through a chain of info cas operations.
  */
 import type { Machine, Partition } from '../model.ts';
 import type { Memory } from './visited.ts';
 
 interface Group {
   readonly effect: number;
-  /** Local operations in call order. */
+  /** The group's local operations, in call order. */
   readonly ops: number[];
-  /** Its place in `usage`. */
+  /** The group's index in `usage`. */
   readonly at: number;
 }
 
-/** A group makes a state from another, or from any (-1). */
+/**
+ * A group that produces some state when applied in the state `from`, or in any state if that is -1.
+ */
 interface Maker {
   readonly group: Group;
   readonly from: number;
@@ -34,9 +38,11 @@ export class InfoGroups {
   readonly #partition: Partition;
   readonly #groups: Group[] = [];
   readonly #groupOf: Int32Array;
-  /** State -> groups that make it; undefined where effects are not known beforehand. */
+  /**
+   * Maps each state to the groups that produce it. Undefined if all groups must always be tried.
+   */
   readonly #makers: Map<number, Maker[]> | undefined;
-  /** How many of each group are used. */
+  /** The number of linearized operations in each group. */
   readonly usage: Int32Array;
   readonly #demand: number[] = [];
   #any = false;
@@ -59,7 +65,7 @@ export class InfoGroups {
     this.#makers = onDemand ? this.#makersByState() : undefined;
   }
 
-  /** Whether the counts fit into the entries of `DominanceMemory`. */
+  /** Whether the usage counts fit into the entries of `DominanceMemory`. */
   get countable(): boolean {
     const most = this.#groups.reduce((max, { ops }) => Math.max(max, ops.length), 0);
     return !this.none && this.#groups.length <= dominanceGroupsMax && most < 65_536;
@@ -79,7 +85,10 @@ export class InfoGroups {
     this.#any = false;
   }
 
-  /** An operation of the window observes: `effect` was possible (`after`) or not (-1). */
+  /**
+   * Records which states an operation in the window demands. `after` is the result of its `effect`
+   * in the current state, or -1 if it is illegal there.
+   */
   notice(effect: number, after: number): void {
     const { known } = this.#machine;
     if (known === undefined) return;
@@ -99,7 +108,10 @@ export class InfoGroups {
     if (!this.#demand.includes(state)) this.#demand.push(state);
   }
 
-  /** Offers what may be worth taking in `state` while the first return is `boundary`. */
+  /**
+   * Calls `offer` for each info operation that is worth trying in `state`. `boundary` is the entry
+   * of the first return, which ends the window.
+   */
   offer(state: number, boundary: number, offer: (op: number, after: number) => void): void {
     if (this.#makers === undefined || this.#any) {
       for (const group of this.#groups) this.#try(group, state, boundary, offer);
@@ -168,7 +180,10 @@ const dominanceGroupsMax = 256;
 export class DominanceMemory implements Memory {
   /** Used info operations by group, kept current by the search. */
   readonly #usage: Int32Array;
-  /** state + 1, low, high, first entry. */
+  /**
+   * An open-addressing table with four integers per slot: state + 1, the low and high halves of the
+   * hash, and the first entry of the chain.
+   */
   #table: Int32Array = new Int32Array(4 * 64);
   #mask = 63;
   #keys = 0;

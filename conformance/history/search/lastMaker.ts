@@ -1,20 +1,24 @@
 /**
- * A state is not left while an operation still needs it, if nothing can bring it back in time; nor
- * is an operation spent elsewhere when it was the last that could make a needed state in time.
+ * The `lastMaker` optimization, which prunes a branch as soon as some operation needs a state that
+ * can no longer be produced in time. That happens when the search leaves the state too early, or
+ * uses up its last producer elsewhere.
  *
- * Kept per state: the definite operations left that are legal only in it (gets of it, cas from
- * it), by their returns, and the operations left that could make it, by their calls. Whatever is
- * to stand before an operation must be called before that operation returns. So if the state is
- * not the present one, and of its makers even the first called is called after the first return
- * among those that need it, then that one can never be legal: the branch is dead. This is no
- * assumption that values are unique: the lists say what is left. For append the makers of an
- * observed value are all appends of one of its endings, so no maker is missed.
+ * Each state has two lists of operations that are not yet linearized. Its consumers are the
+ * definite operations that are legal only in that state (a get of it, or a cas from it), sorted by
+ * return. Its producers are the operations that could produce it, sorted by call. An operation can
+ * precede another only if it is called before the other returns. So if a state is not the current
+ * one, and its first producer is called after its first consumer returns, that consumer can never
+ * be legal and the branch is dead.
+ *
+ * This does not assume that values are unique, because the lists hold every remaining operation.
+ * The producers of an observed value include every append of one of its suffixes, so none is
+ * missed.
  */
 import type { KnownEffects, Machine, Partition } from '../model.ts';
 import { betweenYields } from '../turns.ts';
 import type { Turns } from '../turns.ts';
 
-/** Ordered lists, one a state, from which nodes are taken and put back in reverse order. */
+/** One ordered, doubly linked list per state. Removed nodes must be restored in reverse order. */
 class Lists {
   readonly next: Int32Array;
   readonly #prev: Int32Array;
@@ -51,7 +55,10 @@ class Lists {
     this.#prev[this.next[node] as number] = node;
   }
 
-  /** The first node of a state; at least as large as the number of nodes where there is none. */
+  /**
+   * Returns the first node in a state's list, or a number no less than the node count if the list
+   * is empty.
+   */
   first(state: number): number {
     return this.next[this.#nodes + state] as number;
   }
@@ -61,9 +68,12 @@ export class LastMaker {
   readonly #known: KnownEffects;
   readonly #partition: Partition;
   readonly #effect: Int32Array;
-  /** By operation: its first node among the makers; one node for each state it may leave. */
+  /**
+   * For each operation, its first node in the producer lists. It has one node per state that it can
+   * produce.
+   */
   readonly #base: Int32Array;
-  /** By node: the entry of its call. */
+  /** For each producer node, the entry of its operation's call. */
   readonly #called: Int32Array;
   readonly #needers: Lists;
   readonly #makers: Lists;
@@ -98,7 +108,10 @@ export class LastMaker {
     return lists;
   }
 
-  /** Needs in order of return; makers in order of call, those of unknown outcome among them. */
+  /**
+   * Fills the lists: consumers in return order, and producers, including info operations, in call
+   * order.
+   */
   *#fill(): Turns<void> {
     const { entryOp, infoAt, definite } = this.#partition;
     let info = 0;
@@ -144,7 +157,10 @@ export class LastMaker {
     if (op < this.#partition.definite && this.#needs(op)) this.#needers.restore(op);
   }
 
-  /** True where, after `effect` led from `from` to `to` and was taken, nothing can fit. */
+  /**
+   * Returns true if no linearization can follow, now that an operation with `effect` has been taken
+   * and has led from the state `from` to `to`.
+   */
   dead(from: number, to: number, effect: number): boolean {
     if (from !== to && from < this.#known.states && this.#lost(from)) return true;
     const { offset, made } = this.#known;

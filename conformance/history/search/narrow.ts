@@ -1,21 +1,22 @@
 /**
- * Spans of time made narrower by who must precede whom. An operation that needs a state comes
- * after some operation that makes it: not before the first of them is called. Where one operation
- * alone makes a state that is needed, it comes before all that need it, so it has taken effect by
- * the first return among those; of unknown outcome or not, it is now a definite operation.
+ * Narrows the time intervals of operations using the order that their values force. If only one
+ * operation produces a state, it precedes every operation that needs that state. Those consumers
+ * then cannot take effect before the producer's call, and the producer has taken effect by the
+ * first of their returns. A producer with an unknown outcome thus becomes a definite operation.
  *
- * Why that loses nothing: in any legal order the maker stands before the one in need. Give every
- * operation a moment within its span, in that order: the maker's moment lies before the other's,
- * thus before the other's return, and the other's after the maker's call. So the same order is
- * legal under the narrower spans; and these only forbid, so no order is gained. What follows
- * along a chain (of appends, say) follows by the same argument.
+ * This loses no linearization. In any legal order, the producer precedes the consumer. Give every
+ * operation a linearization point within its interval, in that order. The producer's point is
+ * before the consumer's, and therefore before the consumer's return, and the consumer's point is
+ * after the producer's call. So the same order is legal with the narrower intervals. Narrower
+ * intervals only add constraints, so no new order becomes legal. The same argument applies along a
+ * chain, such as a sequence of appends.
  */
 import type { KnownEffects, Machine, Partition } from '../model.ts';
 import { placeInTime, sortTurns } from './partition.ts';
 import { betweenYields } from '../turns.ts';
 import type { Turns } from '../turns.ts';
 
-/** A chain that runs against the order of calls takes a pass for each of its links. */
+/** Limits the passes, because a chain that runs against the call order needs one pass per link. */
 const passesMax = 8;
 const nobody = -1;
 const several = -2;
@@ -25,7 +26,10 @@ export interface Spans {
   readonly machine: Machine;
 }
 
-/** The same operations with narrower spans, numbered anew; the very same where none changes. */
+/**
+ * Returns the operations with narrower intervals, renumbered. Returns the original partition and
+ * machine if no interval changes.
+ */
 export function* narrowed(partition: Partition, machine: Machine): Turns<Spans> {
   const { known } = machine;
   if (known === undefined) return { partition, machine };
@@ -34,21 +38,22 @@ export function* narrowed(partition: Partition, machine: Machine): Turns<Spans> 
   const end = new Float64Array(rows.length).fill(Infinity);
   invoke.set(callEntry);
   end.set(returnEntry);
-  // Between two entries: infoAt says how many come before the call.
+  // An info call lies between two entries, and `infoAt` is the number of entries before it.
   for (let at = 0; at < infoAt.length; at += 1) {
     invoke[definite + at] = (infoAt[at] as number) - 0.5;
   }
-  const sole = yield* soleMakers(partition, machine, known);
+  const soleProducers = yield* soleMakers(partition, machine, known);
   let changed = false;
   for (let pass = 0; pass < passesMax; pass += 1) {
-    const times = { invoke, end, sole };
+    const times = { invoke, end, soleProducers };
     const later = yield* laterCalls(machine, known, times);
     const sooner = yield* soonerReturns(machine, known, times);
     if (!later && !sooner) break;
     changed = true;
   }
   for (let op = 0; op < rows.length; op += 1) {
-    // No order is legal: for the search to say, over the spans as they are.
+    // An empty interval means that no order is legal. The search reports that, using the original
+    // intervals.
     if ((end[op] as number) < (invoke[op] as number)) return { partition, machine };
   }
   return changed
@@ -56,24 +61,24 @@ export function* narrowed(partition: Partition, machine: Machine): Turns<Spans> 
     : { partition, machine };
 }
 
-/** By operation: when it is called and when it returns, as entries of the old order. */
+/** The call and return time of each operation, measured in entries of the original partition. */
 interface Ends {
   readonly invoke: Float64Array;
   readonly end: Float64Array;
 }
 
 interface Times extends Ends {
-  readonly sole: Int32Array;
+  readonly soleProducers: Int32Array;
 }
 
-/** By state: the one operation that makes it, or that there is none, or that there are more. */
+/** Returns, for each state, its only producer, or a marker for no producer or for several. */
 function* soleMakers(
   partition: Partition,
   machine: Machine,
   known: KnownEffects,
 ): Turns<Int32Array> {
-  const sole = new Int32Array(known.states).fill(nobody);
-  sole[machine.initial] = several;
+  const soleProducers = new Int32Array(known.states).fill(nobody);
+  soleProducers[machine.initial] = several;
   for (let op = 0; op < partition.rows.length; op += 1) {
     if ((op & betweenYields) === betweenYields) yield;
     const effect = machine.effect[op] as number;
@@ -81,19 +86,19 @@ function* soleMakers(
     const to = known.offset[effect + 1] as number;
     for (let at = known.offset[effect] as number; at < to; at += 1) {
       const state = known.made[at] as number;
-      const there = sole[state] as number;
-      if (there !== op) sole[state] = there === nobody ? op : several;
+      const there = soleProducers[state] as number;
+      if (there !== op) soleProducers[state] = there === nobody ? op : several;
     }
   }
-  return sole;
+  return soleProducers;
 }
 
 function* laterCalls(machine: Machine, known: KnownEffects, times: Times): Turns<boolean> {
-  const { invoke, sole } = times;
+  const { invoke, soleProducers } = times;
   let changed = false;
   for (let op = 0; op < invoke.length; op += 1) {
     if ((op & betweenYields) === betweenYields) yield;
-    const maker = makerFor(machine, known, sole, op);
+    const maker = makerFor(machine, known, soleProducers, op);
     if (maker < 0 || (invoke[maker] as number) <= (invoke[op] as number)) continue;
     invoke[op] = invoke[maker] as number;
     changed = true;
@@ -102,11 +107,11 @@ function* laterCalls(machine: Machine, known: KnownEffects, times: Times): Turns
 }
 
 function* soonerReturns(machine: Machine, known: KnownEffects, times: Times): Turns<boolean> {
-  const { end, sole } = times;
+  const { end, soleProducers } = times;
   let changed = false;
   for (let op = end.length - 1; op >= 0; op -= 1) {
     if ((op & betweenYields) === betweenYields) yield;
-    const maker = makerFor(machine, known, sole, op);
+    const maker = makerFor(machine, known, soleProducers, op);
     if (maker < 0 || (end[op] as number) >= (end[maker] as number)) continue;
     end[maker] = end[op] as number;
     changed = true;
@@ -114,11 +119,14 @@ function* soonerReturns(machine: Machine, known: KnownEffects, times: Times): Tu
   return changed;
 }
 
-/** The operation that must precede this one, or a negative number. */
-function makerFor(machine: Machine, known: KnownEffects, sole: Int32Array, op: number): number {
+/**
+ * Returns the only producer of the state that `op` needs, or a negative number if there is no
+ * single one.
+ */
+function makerFor(machine: Machine, known: KnownEffects, soleProducers: Int32Array, op: number): number {
   const effect = machine.effect[op] as number;
   const need = effect < 0 ? -1 : (known.needs[effect] as number);
-  const maker = need === -1 ? nobody : (sole[need] as number);
+  const maker = need === -1 ? nobody : (soleProducers[need] as number);
   return maker === op ? nobody : maker;
 }
 
@@ -145,7 +153,7 @@ function* numbered(
   };
 }
 
-/** The same machine for operations in another order. */
+/** The same machine, for operations that have been renumbered. */
 class Renumbered implements Machine {
   readonly initial: number;
   readonly effect: Int32Array;

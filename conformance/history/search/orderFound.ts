@@ -1,7 +1,8 @@
 /**
- * An order of a history that is known to be legal, for who wants to see it. Each key is searched once
- * more, as the shortcuts decide without an order. Operations take effect as early as their key's order
- * lets them, and by these moments the orders of all keys become one.
+ * Finds a linearization of a history that is already known to be valid, for callers that request
+ * the order. Each key is searched again, because the shortcuts decide without producing an order.
+ * Every operation gets the earliest linearization point that its key's order allows, and the orders
+ * of all keys are merged by those points.
  */
 import { operationAt } from '../columns.ts';
 import type { Columns } from '../columns.ts';
@@ -14,7 +15,7 @@ import { allOn } from './switches.ts';
 
 const sliceSteps = 1000;
 
-/** Undefined where the time is over first. */
+/** Returns the operations in a valid order, or undefined if the deadline passes first. */
 export function* orderFound(
   columns: Columns,
   model: Model,
@@ -41,7 +42,7 @@ export function* linearizedRows(
       if (performance.now() > untilMs) return undefined;
       yield;
       if (verdict === 'paused') continue;
-      // There is an order: two states had one hash.
+      // An order exists, so this violation comes from a hash collision. Retry with another seed.
       seed += 1;
       search = yield* Search.over(partition, machine, allOn, seed);
     }

@@ -1,7 +1,8 @@
 /**
- * Splits a history by key (a history is linearizable iff each key's part is, for models whose
- * keys do not touch each other: Herlihy and Wing's locality) and lays each part out in time
- * order. On a tie calls come before returns, so operations that touch are concurrent.
+ * Splits a history by key, and arranges the calls and returns of each partition in time order. If
+ * keys are independent, a history is linearizable exactly when every partition is (Herlihy and
+ * Wing's locality). On a tie, calls come before returns, so operations whose intervals touch are
+ * concurrent.
  */
 import { FAIL, INFO } from '../columns.ts';
 import type { Columns } from '../columns.ts';
@@ -9,7 +10,7 @@ import type { Partition } from '../model.ts';
 import { betweenYields, inOneGo } from '../turns.ts';
 import type { Turns } from '../turns.ts';
 
-/** Rows in call order; the rows themselves where they already are. */
+/** Returns all row indexes, sorted by call time. */
 function* rowsByInvoke(columns: Columns): Turns<Int32Array> {
   const order = new Int32Array(columns.count);
   for (let row = 0; row < order.length; row += 1) order[row] = row;
@@ -17,9 +18,9 @@ function* rowsByInvoke(columns: Columns): Turns<Int32Array> {
 }
 
 /**
- * Sorts indexes by their time, in place and stable. Histories are nearly sorted (a return is
- * displaced by at most the other clients), so insertion wins; where it moves too much, it falls
- * back to the general sort.
+ * Sorts indexes by their time, stably and in place. Histories are nearly sorted, since a return is
+ * displaced by at most the number of other clients, so insertion sort is fastest. If that needs too
+ * many moves, it falls back to merge sort.
  */
 export function sortByTime(order: Int32Array, time: Float64Array): Int32Array {
   return inOneGo(sortTurns(order, time));
@@ -43,7 +44,7 @@ export function* sortTurns(order: Int32Array, time: Float64Array): Turns<Int32Ar
   return order;
 }
 
-/** Merge sort from short sorted runs upwards, by time and then by index. */
+/** A bottom-up merge sort, by time and then by index. */
 function* merged(order: Int32Array, time: Float64Array): Turns<Int32Array> {
   const size = order.length;
   const run = betweenYields + 1;
@@ -80,7 +81,10 @@ function* merged(order: Int32Array, time: Float64Array): Turns<Int32Array> {
   return order;
 }
 
-/** The parts of a history, in order of first appearance; failed operations are left out. */
+/**
+ * Returns the partitions of a history in order of first appearance. Failed operations and the rows
+ * marked in `skip` are omitted.
+ */
 export function* partitions(
   columns: Columns,
   by: Int32Array | undefined,
@@ -126,7 +130,7 @@ export function* partitions(
   return parts;
 }
 
-/** `rows` in call order, without failed ones. */
+/** Builds the partition of one key. `rows` must be in call order and exclude failed operations. */
 export function* layOut(columns: Columns, key: number, rows: Int32Array): Turns<Partition> {
   const ordered = new Int32Array(rows.length);
   let definite = 0;
@@ -145,7 +149,10 @@ export function* layOut(columns: Columns, key: number, rows: Int32Array): Turns<
   return { key, rows: ordered, definite, ...(yield* placeInTime(columns, ordered, definite)) };
 }
 
-/** Calls and returns in time order; `rows` are in call order, first the definite ones. */
+/**
+ * Numbers the calls and returns in time order. `rows` must list the definite operations first, and
+ * each kind in call order.
+ */
 export function* placeInTime(
   columns: Pick<Columns, 'invoke' | 'end'>,
   rows: Int32Array,
@@ -187,7 +194,10 @@ export function* placeInTime(
   return { callEntry, returnEntry, entryOp, infoAt };
 }
 
-/** Info calls up to `when` stand before `entry`. */
+/**
+ * Places the info calls up to the time `when` before `entry`, and returns the index of the next
+ * info operation.
+ */
 function placeInfo(
   infoAt: Int32Array,
   from: number,

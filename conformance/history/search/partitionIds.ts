@@ -1,4 +1,6 @@
-/** Which partition each row belongs to, as interned ids; undefined where there is only one. */
+/**
+ * Returns the interned partition ID of each row, or undefined if the model has only one partition.
+ */
 import { operationAt } from '../columns.ts';
 import type { Columns } from '../columns.ts';
 import type { Model } from '../model.ts';

@@ -1,8 +1,11 @@
 /**
- * Wing and Gong's search with Lowe's memory, over one partition: depth first, each step
- * linearizes one operation that no unlinearized operation precedes. Linearizable iff some path
- * takes all definite operations. The ideas that make it fast stand in files of their own
- * (switches.ts lists them). It can be paused and taken up again (decided.ts).
+ * Wing and Gong's linearizability search with Lowe's memoization, over one partition. The search is
+ * depth first. Each step linearizes an operation from the window: the operations that are called
+ * before the first remaining return. The partition is linearizable exactly when some path takes all
+ * definite operations.
+ *
+ * switches.ts lists the optimizations. The search can be paused and resumed, so that keys can share
+ * a budget (see conformance/history/search/decided.ts).
  */
 import type { Machine, Partition } from '../model.ts';
 import { betweenYields, type Turns } from '../turns.ts';
@@ -13,7 +16,7 @@ import { ExactMemory, Visited, type Memory } from './visited.ts';
 
 export type SearchVerdict = 'ok' | 'violation' | 'paused';
 
-/** Numbers in a frame. */
+/** The number of integers in a stack frame. */
 const frameSize = 5;
 
 export class Search {
@@ -23,29 +26,35 @@ export class Search {
   readonly #info: InfoGroups;
   readonly #lastMaker: LastMaker | undefined;
   readonly #memory: Memory;
-  /** The memory compares info operations itself: they are left out of the hash. */
+  /**
+   * True if the visited set compares info operations by dominance, in which case they are left out
+   * of the hash.
+   */
   readonly #dominance: boolean;
   readonly #atOnce: Uint8Array;
   readonly #shared: Uint8Array;
   readonly #keys: Int32Array;
-  /** Linearized operations in order; undo pops them. */
+  /** A stack of the linearized operations, in order. */
   readonly #order: Int32Array;
   #length = 0;
   #low = 0;
   #high = 0;
-  /** Candidates of all frames: operation and next state in turn. */
+  /** The candidates of all frames, as pairs of an operation and the state that it produces. */
   #candidates: Int32Array = new Int32Array(64);
   #top = 0;
-  /** Frames: start of candidates, next candidate, length of order on entry, state, first return. */
+  /**
+   * The search stack. A frame holds the start of its candidates, its next candidate, the length of
+   * the order on entry, its state, and the entry of the first remaining return.
+   */
   #frames: Int32Array = new Int32Array(64);
   #depth = 0;
   #begun = false;
   #done = false;
   readonly #best: Int32Array;
   #bestLength = 0;
-  /** The first return that the best order does not reach. */
+  /** The entry of the first return that the best order does not include. */
   #bestReturn = 0;
-  /** How much of the present order the best one shares. */
+  /** The length of the prefix that the current order shares with the best one. */
   #common = 0;
   bestState: number;
   steps = 0;
@@ -98,17 +107,17 @@ export class Search {
     return this.#memory.bytes + 4 * arrays;
   }
 
-  /** The linearizable beginning that gets furthest in time, and is the longest of those. */
+  /** The linearizable prefix that reaches furthest in time. Ties go to the longer prefix. */
   get best(): Int32Array {
     return this.#best.subarray(0, this.#bestLength);
   }
 
-  /** How many operations it has placed at most. */
+  /** The number of operations in the best order or the current one, whichever is longer. */
   get deepest(): number {
     return Math.max(this.#bestLength, this.#length);
   }
 
-  /** Goes on for about `steps` more steps. */
+  /** Continues the search for about `steps` more steps. */
   run(steps: number): SearchVerdict {
     const until = this.steps + steps;
     if (!this.#begun) {
@@ -122,7 +131,7 @@ export class Search {
     return this.#done ? 'ok' : 'violation';
   }
 
-  /** Takes the next candidate of the top frame, or drops the frame. */
+  /** Takes the next candidate of the top frame, or pops the frame if it has none left. */
   #advance(): void {
     const frames = this.#frames;
     const frame = frameSize * (this.#depth - 1);
@@ -154,7 +163,10 @@ export class Search {
     this.#enter(after, mark);
   }
 
-  /** Arrives in `state`; `mark` is the length of the order before the step that led here. */
+  /**
+   * Enters `state`, and pushes a frame unless the configuration was visited before. `mark` is the
+   * length of the order before the step that led here.
+   */
   #enter(state: number, mark: number): void {
     this.steps += 1;
     const start = this.#top;
@@ -188,8 +200,8 @@ export class Search {
   }
 
   /**
-   * One pass over the window: takes legal reads at once, collects the other candidates. Gives the
-   * return that ends the window.
+   * Scans the window once, taking legal reads immediately and collecting the other candidates.
+   * Returns the entry of the return that ends the window.
    */
   #walk(state: number): number {
     const { entryOp } = this.#partition;
@@ -226,8 +238,9 @@ export class Search {
   }
 
   /**
-   * The operation that returns first must come next but for what makes it possible: candidates
-   * that leave the state it needs are tried first. Only an order; nothing is left out.
+   * The operation that returns first must come next, apart from those that enable it. A candidate
+   * that produces the state it needs is therefore moved to the front. This only reorders
+   * candidates, and drops none.
    */
   #prefer(start: number, first: number): void {
     const need = this.#machine.known?.needs[this.#machine.effect[first] as number] ?? -1;
@@ -244,7 +257,10 @@ export class Search {
     }
   }
 
-  /** Keeps candidates in the order of their returns, one of each shared effect; info last. */
+  /**
+   * Adds a candidate. Candidates stay sorted by return, with info operations last, and only one is
+   * kept for each shared effect.
+   */
   #offer(start: number, op: number, after: number): void {
     if (this.#top + 2 > this.#candidates.length) this.#candidates = doubled(this.#candidates);
     const list = this.#candidates;
@@ -321,7 +337,7 @@ function doubled(old: Int32Array): Int32Array {
 class CallList {
   readonly next: Int32Array;
   readonly prev: Int32Array;
-  /** The entry before the first and after the last. */
+  /** The sentinel entry, which comes before the first entry and after the last. */
   readonly head: number;
   readonly #call: Int32Array;
   readonly #back: Int32Array;

@@ -1,17 +1,17 @@
 /**
- * A key with few operations, tried on its values as they are: whoever returns next takes effect, and
- * where that leads nowhere the last choice is taken back. An order that is found is one; where none is
- * found within a few steps the key is for the search, whose machine costs more to set up than most such
- * keys take.
+ * A cheap backtracking search for keys with few operations, which runs directly on interned values.
+ * It tries the operation that returns first, and undoes its last choice at a dead end. Any order
+ * that it finds is a valid linearization. If it finds none within a small budget, the key goes to
+ * the full search, whose machine takes longer to compile than most such keys take here.
  */
 import type { Partition, ValueSteps } from '../model.ts';
 
 const none = -1;
 
-/** Keys with more operations are worth a machine. */
+/** For a key with more operations, compiling a machine is worthwhile. */
 const operationsMax = 500;
 
-/** Looks at an operation, for each that the key has. */
+/** The budget of model steps for each operation of the key. */
 const looksEach = 16;
 
 export function isSoonLegal(partition: Partition, steps: ValueSteps): boolean {
@@ -23,15 +23,18 @@ class ShortSearch {
   readonly #partition: Partition;
   readonly #steps: ValueSteps;
   readonly #isTaken: Uint8Array;
-  /** What took effect, the state before it, and which choice it was; a read is none. */
+  /**
+   * Parallel stacks of the linearized operations, the state before each, and its index among the
+   * candidates (`none` for a read that was taken without branching).
+   */
   readonly #taken: number[] = [];
   readonly #before: number[] = [];
   readonly #choice: number[] = [];
-  /** The first operation that has not taken effect. */
+  /** The first operation that has not been linearized. */
   #first = 0;
   #state: number;
   #looks: number;
-  /** Operations that can take effect next, the one that returns first in front. */
+  /** The operations that may be linearized next. The one that returns first is at the front. */
   readonly #open: number[] = [];
 
   constructor(partition: Partition, steps: ValueSteps) {
@@ -66,7 +69,10 @@ class ShortSearch {
     return false;
   }
 
-  /** Finds what can take effect next; gives a read that is legal, which need not wait. */
+  /**
+   * Collects the candidates. Returns a legal read as soon as it finds one, because that can be
+   * taken without branching, and otherwise `none`.
+   */
   #openNow(): number {
     const { rows, definite, callEntry, returnEntry, infoAt } = this.#partition;
     const open = this.#open;
@@ -88,7 +94,7 @@ class ShortSearch {
     return none;
   }
 
-  /** The first choice from `choice` on that leads somewhere. */
+  /** Returns the index of the first legal candidate at or after `choice`. */
   #nextChoice(choice: number): number {
     const { rows, definite } = this.#partition;
     for (let at = choice; at < this.#open.length; at += 1) {
@@ -107,7 +113,10 @@ class ShortSearch {
     this.#isTaken[op] = 1;
   }
 
-  /** Back to the last choice; gives the next one there. */
+  /**
+   * Undoes operations back to the last branch point, and returns the index of the next candidate
+   * there.
+   */
   #takeBack(): number {
     let choice = none;
     while (choice === none && this.#taken.length > 0) {

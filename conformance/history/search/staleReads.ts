@@ -1,13 +1,16 @@
 /**
- * One sweep in time order finds operations whose state no order can have had: the cheapest
- * explanation of most real bugs. An operation r needs state v (a get of v, a cas from v).
+ * Finds, in one sweep in time order, an operation that needs a state that no order can provide.
+ * This is the cheapest explanation of most real bugs. Suppose that operation r needs state v, as a
+ * get of v or a cas from v does. A producer is an operation that could produce v.
  *
- * - phantom: nothing could have made v; future: all that could was called after r returned;
- * - stale: let L be the last return of what could have made v and was called before r returned.
- *   If a definite write of something else was called after L and returned before r's call,
- *   it stands behind every maker of v and before r: v was gone, and could not come back.
+ * - phantom: v has no producer.
+ * - future: every producer was called after r returned.
+ * - stale: let L be the last return of any producer that was called before r returned. A definite
+ *   write of another value was called after L and returned before r was called. That write follows
+ *   every producer and precedes r, so v was overwritten and could not be restored.
  *
- * Sound for any values, unique or not; finds nothing is no proof of ok.
+ * The check is sound whether or not values are unique. Finding nothing does not prove that the
+ * history is linearizable.
  */
 import type { KnownEffects, Machine, Partition } from '../model.ts';
 import { betweenYields } from '../turns.ts';
@@ -17,13 +20,16 @@ export interface StaleRead {
   readonly kind: 'phantom' | 'future' | 'stale';
   readonly read: number;
   readonly state: number;
-  /** The maker that ended last; -1 for the initial state or none. */
+  /** The producer that returned last, or -1 if the state is the initial one or has no producer. */
   readonly maker: number;
-  /** The write in between; -1 where there is none. */
+  /** The write that overwrote the state, or -1 if there is none. */
   readonly over: number;
 }
 
-/** What a definite write certainly does not leave, besides: two writes of different states. */
+/**
+ * Tracks the completed write with the latest call, and the latest one that wrote a different state.
+ * For any needed state, one of the two wrote something else.
+ */
 class Latest {
   call = -1;
   op = -1;
@@ -82,7 +88,10 @@ export function* staleRead(partition: Partition, machine: Machine): Turns<StaleR
   return undefined;
 }
 
-/** The one needed state a write may leave; -2 for none of them; -1 for several. */
+/**
+ * Returns the only relevant state that a write can produce, -2 if it produces none, or -1 if it can
+ * produce several.
+ */
 function leaves(known: KnownEffects, effect: number): number {
   const from = known.offset[effect] as number;
   const makes = (known.offset[effect + 1] as number) - from;
@@ -130,7 +139,10 @@ function madeAtAll({ partition, machine, known }: Sweep, state: number): boolean
   return false;
 }
 
-/** By state: before which entry the first info operation that could make it was called. */
+/**
+ * Returns, for each state, the entry before which the first info operation that could produce it
+ * was called.
+ */
 function infoMakers(partition: Partition, machine: Machine, known: KnownEffects): Int32Array {
   const first = new Int32Array(known.states).fill(0x7fffffff);
   for (let op = partition.definite; op < partition.rows.length; op += 1) {

@@ -1,8 +1,9 @@
 /**
- * The order that most keys have: whoever returns first takes effect first, after whatever leaves a
- * state it is legal in, and a read as soon as it is legal. One sweep over the history tries it on all
- * keys at once. A key that comes to its end is linearizable and needs no layout and no search, which
- * cost more than keys with few operations take. Of the others it says nothing.
+ * A fast path that tries one likely order for all keys in a single sweep. Operations take effect in
+ * the order of their returns, each preceded if necessary by a pending write that makes it legal,
+ * and a read takes effect as soon as it is legal. A key that reaches the end is linearizable. It
+ * then needs no partition and no search, whose setup dominates the cost of keys with few
+ * operations. The sweep proves nothing about the other keys.
  */
 import { FAIL, INFO } from '../columns.ts';
 import type { Columns } from '../columns.ts';
@@ -13,10 +14,16 @@ import { sortTurns } from './partition.ts';
 
 const none = -1;
 
-/** Keys with more operations, on average, are worth what is set up for them. */
+/**
+ * If keys have more operations than this on average, the setup of the full search is worthwhile and
+ * the sweep is skipped.
+ */
 const operationsMax = 100;
 
-/** By row: 1 where nothing is left to decide, as its key is legal in this order, or it was left out. */
+/**
+ * Returns 1 for each row that needs no further check, because its key is legal in this order or it
+ * is an eventually consistent read.
+ */
 export function* settledRows(
   columns: Columns,
   by: Int32Array | undefined,
@@ -32,7 +39,8 @@ export function* settledRows(
     size += 1;
   }
   const calls = yield* sortTurns(byCall.subarray(0, size), invoke);
-  // Without those that never return: each of them would move past all others.
+  // Info operations are excluded. They never return, so the insertion sort would move each past all
+  // other rows.
   const returns = yield* sortTurns(
     calls.filter((row) => status[row] !== INFO),
     end,
@@ -73,13 +81,19 @@ class Sweep {
   readonly #end: Float64Array;
   readonly #by: Int32Array | undefined;
   readonly #steps: ValueSteps;
-  /** By key: its value, or none where the order has led nowhere. */
+  /** The current value of each key, or `none` if this order has failed for the key. */
   readonly #state: Int32Array;
-  /** By key the first operation that was called and has not taken effect; by row the next one. */
+  /**
+   * Linked lists of the operations that were called but have not taken effect: the head for each
+   * key, and the successor of each row.
+   */
   readonly #open: Int32Array;
   readonly #next: Int32Array;
   readonly #taken: Uint8Array;
-  /** How many open operations may be looked at, all in all: a crowd of them is for the search. */
+  /**
+   * The remaining budget of visits to pending operations. Keys with many concurrent operations are
+   * left to the search.
+   */
   #looks: number;
 
   constructor(
@@ -133,7 +147,7 @@ class Sweep {
     return this.#by === undefined ? 0 : (this.#by[row] as number);
   }
 
-  /** Of the open operations that leave a state in which `row` is legal the one that returns first. */
+  /** Among the pending writes that would make `row` legal, returns the one that returns first. */
   #makerFor(row: number, key: number): number {
     const state = this.#state[key] as number;
     let best = none;
@@ -151,7 +165,7 @@ class Sweep {
     return best;
   }
 
-  /** It takes effect, and with it the open reads that are legal then. */
+  /** Applies an operation, and then every pending read that has become legal. */
   #take(row: number, key: number): void {
     const state = this.#looks < 0 ? none : this.#steps.after(this.#state[key] as number, row);
     this.#state[key] = state;

@@ -1,17 +1,17 @@
 /**
- * The configurations a search has been in: which operations are linearized (as a 64-bit Zobrist
- * hash) and the state, 12 bytes each in one open-addressing table. A collision of hashes makes
- * the search give up a configuration it has not been in: it can only turn ok into violation,
- * never the reverse, and so every violation is searched again under a second seed.
+ * The visited set of the search. A configuration is the set of linearized operations, as a 64-bit
+ * Zobrist hash, together with the state. Each takes 12 bytes in an open-addressing table. A hash
+ * collision makes the search skip a configuration that it has not visited. That can turn `ok` into
+ * a violation but never the reverse, so every violation is confirmed with a second seed.
  */
 
 export interface Memory {
-  /** True where the configuration is new. `state` is at least 0. */
+  /** Adds a configuration, and returns true if it is new. `state` must be at least 0. */
   add(low: number, high: number, state: number, taken: Int32Array): boolean;
   readonly bytes: number;
 }
 
-/** The same without hashing: for comparison in tests. */
+/** A visited set without hashing, which tests use as a reference. */
 export class ExactMemory implements Memory {
   readonly #seen = new Set<string>();
   bytes = 0;

@@ -1,26 +1,34 @@
 /**
- * Reads and writes only, and no value written twice: no search is needed (Gibbons and Korach,
- * "Testing shared memories", 1997). The operations of one value, its write and its reads, must
- * stand together. Its zone runs from the first return among them to the last call. Where the first return comes
- * first (forward) the value is there throughout; otherwise (backward) it fits in one moment
- * between. Linearizable iff no read ends before its write begins, no two forward zones overlap,
- * and no backward zone lies inside a forward one. A write that nobody reads is a zone of its own,
- * its call to its return. One sweep over the entries decides it: O(n).
+ * Decides linearizability without a search for a history of only reads and writes in which no value
+ * is written twice (Gibbons and Korach, "Testing shared memories", 1997).
+ *
+ * The write of a value and its reads must be consecutive in any linearization. The value's zone is
+ * the interval between the first return and the last call among those operations. If the first
+ * return comes earlier, it is a forward zone, and the register holds the value throughout.
+ * Otherwise it is a backward zone, and the operations fit at any one point inside it. A write that
+ * is never read has its own zone, from its call to its return.
+ *
+ * The history is linearizable exactly when no read ends before its write starts, no two forward
+ * zones overlap, and no backward zone lies inside a forward one. One O(n) sweep over the entries
+ * checks this.
  */
 import type { KnownEffects, Machine, Partition } from '../model.ts';
 import { betweenYields } from '../turns.ts';
 import type { Turns } from '../turns.ts';
 
 export interface ZoneClash {
-  /** Local operations that are together a violation. */
+  /** The local operations that together form a violation. */
   readonly operations: readonly number[];
   readonly state: number;
-  /** The other value; the same where a read ends before its write begins. */
+  /** The conflicting value. It equals `state` if a read ends before its write starts. */
   readonly other: number;
 }
 
 interface Zones {
-  /** By state: the entry of the first return, of the last call, and whose they are. */
+  /**
+   * For each state: the entries of its first return and its last call, and the operations to which
+   * they belong.
+   */
   readonly first: Int32Array;
   readonly last: Int32Array;
   readonly firstOp: Int32Array;
@@ -28,7 +36,10 @@ interface Zones {
   readonly writer: Int32Array;
 }
 
-/** Undefined where the condition does not hold; null where the history is linearizable. */
+/**
+ * Returns a violation, null if the partition is linearizable, or undefined if this algorithm does
+ * not apply.
+ */
 export function* zoneClash(
   partition: Partition,
   machine: Machine,
@@ -41,7 +52,10 @@ export function* zoneClash(
   return 'operations' in zones ? zones : yield* sweep(partition, machine, known, zones);
 }
 
-/** By state its one writer, -1 where there is none; undefined where the condition fails. */
+/**
+ * Returns the only writer of each state, or -1 if it has none. Returns undefined unless all
+ * operations are reads or writes of unique values.
+ */
 function* uniqueWriters(
   partition: Partition,
   machine: Machine,
@@ -137,7 +151,7 @@ function* sweep(
     } else if (at >= 0 && entry === end && end < begin && begin < until) {
       return clash(zones, inside, state);
     } else if (entry === begin && begin < until) {
-      // A write of unknown outcome has no entry, yet its call may be the last one of its zone.
+      // A write with an unknown outcome has no entry, but its call may be the last one of its zone.
       const info = (zones.writer[state] as number) - definite;
       const isCalledInside = info >= 0 && (infoAt[info] as number) > (first[inside] as number);
       if (isCalledInside) return clash(zones, inside, state);
@@ -146,7 +160,9 @@ function* sweep(
   return null;
 }
 
-/** A write that nobody reads, yet it ends and begins where another value is there throughout. */
+/**
+ * Reports a write that is never read and that lies entirely inside another value's forward zone.
+ */
 function within(zones: Zones, state: number, unread: number, write: number): ZoneClash {
   const { operations } = clash(zones, state, state);
   return { operations: [...operations, write], state, other: unread };
