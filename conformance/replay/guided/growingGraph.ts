@@ -1,7 +1,7 @@
 /**
  * The part of a state graph that one walk has seen: its path, and the successors of the states on
- * it. It is a valid `StateGraph` at every moment, so walks share the comparison and the failure
- * reports of ordinary replay. A node that was not entered has no edges.
+ * that path. It is a valid `StateGraph` at every moment, so walks share the comparison and the
+ * failure reports of ordinary replay. A node has no outgoing edges until the walk enters it.
  */
 import { ValueIds } from '../../engine/valueIds.ts';
 import type { EdgeLabel, StateGraph } from '../../graph/graph.ts';
@@ -56,27 +56,30 @@ export class GrowingGraph implements StateGraph {
     return this.#edges[edge]!;
   }
 
-  /** Forgets everything but the initial states. */
+  /** Removes everything but the initial states. */
   reset(): void {
     for (const start of this.#begun.splice(0)) this.initial[start] = start;
     this.nodeCount = this.#nodes.length = this.starts.length;
     this.edgeCount = this.#edges.length = 0;
   }
 
-  /** Enters initial state number `start`, which has these steps. Returns its node. */
+  /** Enters initial state number `start`, with `steps` as its edges. Returns its node. */
   begin(start: number, steps: readonly Visit[]): number {
     this.#begun.push(start);
     return (this.initial[start] = this.#open(this.starts[start]!, steps));
   }
 
-  /** Enters the common target of these edges, which has these steps. Returns its node. */
+  /** Enters the common target of `edges`, with `steps` as its edges. Returns its node. */
   enter(edges: readonly number[], steps: readonly Visit[]): number {
     const node = this.#open(this.stepOf(edges[0]!), steps);
     for (const edge of edges) this.edgeTarget[edge] = node;
     return node;
   }
 
-  /** Adds a path without the other steps of its states. Returns its edges; the last is not entered. */
+  /**
+   * Adds a path, but not the other steps that are enabled along it. Returns the path's edges. The
+   * target of the last edge is not entered.
+   */
   addPath(start: number, steps: readonly Visit[]): number[] {
     const edges: number[] = [];
     for (const step of steps) {

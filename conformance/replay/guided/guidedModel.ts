@@ -48,7 +48,8 @@ export async function guidedModel(
   const facts = {
     constants: run.constants,
     parameterNames: Object.fromEntries(spec.actions.map(({ name, params }) => [name, params])),
-    // The walks track the model's bounds themselves; the graphs that they build have other leaves.
+    // Walks track the model's bounds themselves. In the graphs that they build, a node without
+    // edges has not been entered yet, and need not lie on a bound.
     boundedLeaves: false,
     warnings: run.warnings ?? [],
   };

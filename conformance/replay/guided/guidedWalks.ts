@@ -1,6 +1,6 @@
-// One run of guided walks: walk, then shrink a failure or run the negative controls.
-// Shrinking drops steps and lets the model take the rest from the state that it reaches. Every result is a behaviour
-// of the model, and failed when it was run on its own.
+// One run of guided walks. After the walks, it shrinks the failure if there is one, and otherwise
+// runs the negative controls. Shrinking drops some steps and re-evaluates the remaining ones in the
+// model, so every shrunk path is a behaviour of the model, and has failed when run on its own.
 
 import { isRunning } from '../../binding/loadBinding.ts';
 import { EvaluationError, LimitReached, UnsupportedError } from '../../engine/refused.ts';
@@ -37,13 +37,15 @@ import {
 
 type Path = readonly Visit[];
 
-/** Runs a path. If it fails like the original, returns the part of it that is needed for that. */
+/** Runs a path. If it reproduces the original failure, returns the prefix up to that failure. */
 type Fails = (path: Path) => Promise<Path | undefined> | Path | undefined;
 
 const likeness = (a: Visit, b: Visit): number =>
   a.state.filter((value, i) => hashOf(value) === hashOf(b.state[i]!)).length;
 
-/** Continues `prefix` with steps like these, and skips those that are not enabled. */
+/**
+ * Extends `prefix` with the enabled step most similar to each of `steps`, skipping disabled ones.
+ */
 function continued(model: SteppedModel, prefix: Path, steps: Path): Path {
   const path = [...prefix];
   for (const like of steps) {
@@ -73,8 +75,9 @@ interface PathGraph {
 }
 
 /**
- * A graph in which the path can be replayed. Running code may take other steps than it is asked for,
- * and with hidden variables it may be in any state that looks the same: `isWide` includes all those.
+ * Builds a graph in which the path can be replayed. Running code may take a different step from the
+ * requested one, and with hidden variables it may be in any state that has the same view. `isWide`
+ * adds all these alternatives to the graph.
  */
 function graphOf(o: WalkSetting, path: Path, isWide: boolean): PathGraph {
   const { model, binding } = o;
@@ -85,7 +88,8 @@ function graphOf(o: WalkSetting, path: Path, isWide: boolean): PathGraph {
       (kept, each) => (kept.some((other) => isSameState(other, each)) ? kept : [...kept, each]),
       [wanted],
     );
-  // The report lists what is enabled where it fails: before the last step, or after it.
+  // The report lists the actions that are enabled at the failure, which is either just before or
+  // just after the last step.
   const stepsFrom = (visit: Visit, i: number): Path =>
     isWide || i >= steps.length - 1 ? model.successors(visit).steps : [steps[i]!];
   const graph = new GrowingGraph(model, possible(first, o.starts));
@@ -131,7 +135,9 @@ async function shrinkMismatch(o: WalkSetting, found: Mismatch): Promise<ShardFai
   return savedCase({ graph: last!.graph, binding, options }, last!, path.length - 1);
 }
 
-/** The code plays no part here, so the report shows hidden variables too. */
+/**
+ * Shrinks a violation of the model itself. No code is involved, so hidden variables are shown too.
+ */
 async function shrinkViolation(o: WalkSetting, found: ModelViolation): Promise<ShardFailure> {
   const { model } = o;
   const { property, visit } = found;
@@ -161,7 +167,7 @@ async function shrinkViolation(o: WalkSetting, found: ModelViolation): Promise<S
   };
 }
 
-/** Each shard takes walks of its own, and its part of the steps. */
+/** Runs one shard's walks. Each shard has its own random stream and an equal part of the steps. */
 export async function guidedWalks(context: ReplayContext): Promise<ShardResult> {
   try {
     return await walkModel(await loadSteppedModel(context.guided!), context);
@@ -189,7 +195,7 @@ function explained(error: unknown): unknown {
   );
 }
 
-/** The initial states of a model whose assumptions hold. */
+/** Returns the initial states. Throws a `UsageError` if the cfg violates an ASSUME. */
 export function startsOf(model: SteppedModel): Visit[] {
   const assumption = model.falseAssumption();
   if (assumption === undefined) return model.initialStates();

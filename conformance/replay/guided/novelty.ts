@@ -1,7 +1,7 @@
-// Count-based novelty search. A walk takes the step whose features have been seen least often, and ends when a step
-// that some walk passed by is much more novel; the next walk resumes there. In a large model nearly every state is
-// new, so novelty is measured on features: small facts about a step, such as its action and the values that it
-// writes.
+// Count-based novelty search. A walk takes the step whose features have been seen least often. It
+// ends when a step that some walk left untaken is much more novel, and the next walk resumes there.
+// In a large model nearly every state is new, so novelty is measured on features: small facts about
+// a step, such as its action and the values that it writes.
 
 import { mix } from '../../engine/value/hash.ts';
 import { Fcn, hashOf, SetValue, type Domain } from '../../engine/value/value.ts';
@@ -38,7 +38,7 @@ const group = (weight: number, features: readonly number[]): FeatureGroup => ({
 });
 
 class Features {
-  /** By label: the number of its action. */
+  /** The index of each label's action. */
   readonly #actions: readonly number[];
 
   constructor({ labels }: SteppedModel) {
@@ -46,7 +46,7 @@ class Features {
     this.#actions = labels.map(({ action }) => names.indexOf(action));
   }
 
-  /** What is known about a step before the model is evaluated in its target state. */
+  /** The features of a step that are known without evaluating the model in its target state. */
   ofStep(step: Visit): FeatureGroup[] {
     const action = this.#actions[step.label] ?? -1;
     const { writes, processes } = changesOf(step);
@@ -62,7 +62,10 @@ class Features {
     ];
   }
 
-  /** What checking a state would exercise: guard outcomes, enabled branches and nearly enabled actions. */
+  /**
+   * The features that checking a state would exercise: guard outcomes, enabled branches and nearly
+   * enabled actions.
+   */
   ofChecks({ outcomes, steps, nearMisses }: Preview): FeatureGroup {
     const features = new Set(outcomes.map((outcome) => mix(kinds.guard, outcome)));
     for (const { label, branch } of steps)
@@ -111,10 +114,10 @@ export interface Scored {
 }
 
 const sizeMax = 20_000;
-/** A score that has fallen by less than this factor keeps its place, which saves most of the rescoring. */
+/** An entry that retains this fraction of its score stays on top, which saves most rescoring. */
 const tolerance = 0.9;
 
-/** The best steps that walks have passed by: a bounded priority queue whose scores only ever fall. */
+/** The best steps that no walk has taken yet: a bounded priority queue whose scores never rise. */
 class Frontier<T extends Scored> {
   /** A binary max-heap. */
   #heap: T[] = [];
@@ -177,7 +180,7 @@ interface Candidate {
   readonly visit: Visit;
   readonly key: number;
   readonly groups: readonly FeatureGroup[];
-  /** Known after looking ahead. */
+  /** Set by the lookahead. */
   checks?: FeatureGroup;
   /** A factor slightly above 1 that breaks ties, differently for each seed. */
   readonly jitter: number;
@@ -190,12 +193,12 @@ const countMax = 0xffff;
 const visitedMax = 4_000_000;
 const startsMax = 500;
 
-/** Looking ahead evaluates the model in a state that may never be checked, so it is rationed. */
+/** A lookahead evaluates the model in a state that may never be checked, so it has a budget. */
 const lookahead = { initial: 100, perStep: 0.25, perDiscovery: 8 };
 
 /**
- * Novelty never repeats a model state, but bugs in code with more state than its model may need that.
- * After this many guided steps, one walk is uniformly random.
+ * Novelty search never revisits a model state, but code with more state than its model may fail
+ * only on a revisit. So after this many guided steps, one walk is uniformly random.
  */
 const stepsPerUniformWalk = 1_000;
 
@@ -207,10 +210,10 @@ export class NoveltyStrategy implements Strategy {
   readonly #counts = new Uint16Array(2 ** tableBits);
   readonly #visited = new Set<number>();
   readonly #frontier = new Frontier<Candidate>((candidate) => this.#score(candidate));
-  /** The features that looking ahead has found. */
+  /** The features that lookaheads have found. */
   readonly #discovered = new Set<number>();
   #lookaheads = lookahead.initial;
-  /** Those of the state that was chosen last, if it was previewed. */
+  /** The check features of the most recently chosen state, if a lookahead has computed them. */
   #checks: FeatureGroup | undefined;
   #guidedSteps = 0;
   #isUniform = false;

@@ -1,6 +1,7 @@
 /**
- * What guided walks add to `EngineSystem`: the cfg's bounds and properties, and the guards behind each
- * step. The steps of a state are exactly the edges that TLC's graph would have there.
+ * A model that is evaluated one state at a time, for guided walks. It adds to `EngineSystem` the
+ * cfg's bounds and properties, and the guard outcomes behind each step. The steps of a state are
+ * exactly the edges that TLC's graph would have there.
  */
 import { leafRoute, type Action } from '../../engine/actionSteps.ts';
 import type { Evaluation, Program, State } from '../../engine/program.ts';
@@ -36,18 +37,24 @@ export interface Visit {
 
 export interface Successors {
   readonly steps: readonly Visit[];
-  /** An ACTION_CONSTRAINT forbids every step, so the model says nothing about the code here. */
+  /** An ACTION_CONSTRAINT forbids every step, so the code cannot be checked in this state. */
   readonly isBound: boolean;
   readonly isDeadlock: boolean;
-  /** The guard outcomes in this state, each once: twice the guard's number, plus 1 if it held. */
+  /** The distinct guard outcomes in this state: twice the guard's index, plus 1 if it was true. */
   readonly outcomes: readonly number[];
 }
 
-/** What checking a state would exercise. It serves guidance only, and may be incomplete. */
+/**
+ * The guards and branches that checking a state would exercise. A preview only guides the search,
+ * and may be incomplete.
+ */
 export interface Preview {
   readonly outcomes: readonly number[];
   readonly steps: readonly Pick<Visit, 'label' | 'branch'>[];
-  /** Steps that a single false guard disables. Only such a state exposes code that lacks that guard. */
+  /**
+   * Steps that are disabled by a single false guard. Only a state with such a step exposes code
+   * that lacks that guard.
+   */
   readonly nearMisses: readonly {
     readonly label: number;
     readonly branch: number;
@@ -56,7 +63,7 @@ export interface Preview {
 }
 
 const initialStatesMax = 1_000_000;
-/** Behind a false guard, an action may be arbitrarily expensive. */
+/** When a false guard is ignored, the rest of the action may be arbitrarily expensive. */
 const previewMsMax = 2_000;
 
 export function fingerprintOf(state: State): number {
@@ -71,7 +78,7 @@ export function fingerprintOf(state: State): number {
 export const isSameState = (a: Visit, b: Visit): boolean =>
   a.fingerprint === b.fingerprint && a.state.every((value, i) => order(value, b.state[i]!) === 0);
 
-/** Whether code with these hidden variables shows both states alike, as far as hashes can tell. */
+/** Whether two states agree on every variable that is not hidden, judging by their hashes. */
 export const looksAlike = (
   { variables }: SteppedModel,
   { hidden = [] }: { readonly hidden?: readonly string[] | undefined },
@@ -82,7 +89,7 @@ export const looksAlike = (
     (name, i) => hidden.includes(name) || hashOf(a.state[i]!) === hashOf(b.state[i]!),
   );
 
-/** From the initial state to `visit`. */
+/** The path from the initial state to `visit`. */
 export function pathOf(visit: Visit): Visit[] {
   const path: Visit[] = [];
   for (let at: Visit | undefined = visit; at !== undefined; at = at.parent) path.push(at);
@@ -110,13 +117,13 @@ export async function loadSteppedModel(model: GuidedModel): Promise<SteppedModel
   return new SteppedModel(system, actions, model);
 }
 
-/** Follows the guards that the engine evaluates for one action, in order to describe the steps that it finds. */
+/** Records the guards that the engine evaluates for one action, to describe the steps it finds. */
 class GuardTrail {
-  /** Each outcome so far: twice the guard's number, plus 1 if it held. */
+  /** Every outcome so far: twice the guard's index, plus 1 if it was true. */
   readonly outcomes = new Set<number>();
   /** The outcomes that lead to the current point of the evaluation. */
   readonly #trail: number[] = [];
-  /** By guard: its last position in the trail. */
+  /** The last position of each guard in the trail. */
   readonly #positions: number[] = [];
   /** The position of the false guard that was waived, or -1. */
   #waived = -1;
@@ -124,14 +131,14 @@ class GuardTrail {
   /** With `waives`, one false guard per step counts as true. The steps then include those that are nearly enabled. */
   constructor(private readonly waives: boolean) {}
 
-  /** Identifies the way through the action to the step just found. */
+  /** A hash of the branch of the action that led to the step just found. */
   get branch(): number {
     let hash = 0;
     for (const outcome of this.#trail) hash = mix(outcome, hash);
     return hash;
   }
 
-  /** The guard without which the step just found is not enabled, if any. */
+  /** The false guard that was waived to reach the step just found, if any. */
   get waivedGuard(): number | undefined {
     return this.#waived < 0 ? undefined : this.#trail[this.#waived]! >> 1;
   }
@@ -141,11 +148,11 @@ class GuardTrail {
     this.#waived = -1;
   }
 
-  /** Returns the value that the evaluation continues with. */
+  /** Records a guard's outcome. Returns the value with which the evaluation continues. */
   evaluated(guard: number, holds: boolean, isBranch: boolean): boolean {
     const trail = this.#trail;
     const position = this.#positions[guard] ?? Infinity;
-    // The same guard again: the search has backtracked to it, for the next element of a set.
+    // If a guard recurs, the search has backtracked to it to try the next element of a set.
     if (position < trail.length && trail[position]! >> 1 === guard) {
       trail.length = position;
       if (this.#waived >= position) this.#waived = -1;
@@ -167,8 +174,8 @@ export class SteppedModel {
   readonly guards: readonly Span[];
   readonly #system: EngineSystem;
   /**
-   * By label: a search for each disjunct of Next that it appears in. `labels` are followed by those
-   * that only keep a finished model from deadlocking.
+   * For each label, one search per disjunct of Next in which it appears. After the entries for
+   * `labels` come the unbound actions, which only keep a finished model from deadlocking.
    */
   readonly #searches: readonly (readonly Search[])[];
   readonly #checksDeadlock: boolean;
@@ -206,7 +213,7 @@ export class SteppedModel {
     return [...names].filter((name) => !this.unchecked.includes(name));
   }
 
-  /** Temporal properties, which no finite walk can decide. */
+  /** The names of the temporal properties, which no finite walk can decide. */
   get unchecked(): string[] {
     return [...new Set(this.#system.program.behaviour.temporal)];
   }
@@ -231,7 +238,7 @@ export class SteppedModel {
     });
   }
 
-  /** All steps from a state, or those of the label `only`. */
+  /** Returns all steps from a state, or just the steps with the label `only`. */
   successors(from: Visit, only?: number): Successors {
     return this.#evaluate((program) => {
       const { stepConstraints } = program;
@@ -264,7 +271,7 @@ export class SteppedModel {
     });
   }
 
-  /** Undefined if the state is too costly to preview. */
+  /** Returns undefined if the state is too costly to preview. */
   preview({ state }: Visit): Preview | undefined {
     const trail = (this.#trail = new GuardTrail(true));
     const steps: Preview['steps'][number][] = [];
@@ -278,7 +285,8 @@ export class SteppedModel {
           else nearMisses.push({ label, branch, guard });
         });
       } catch (error) {
-        // Behind a false guard an expression may well have no value. Other errors recur when the state is visited.
+        // After a waived guard an expression may well be undefined. Any other evaluation error
+        // recurs when the state is visited.
         if (error instanceof LimitReached || !(isForTlc(error) || error instanceof RangeError))
           throw error;
         const { waivedGuard: guard } = trail;
@@ -306,7 +314,7 @@ export class SteppedModel {
     });
   }
 
-  /** The state that a search has just found. */
+  /** Creates the `Visit` for the state that a search has just found. */
   #visit(program: Program, parent: Visit | undefined, label: number, isAllowed: boolean): Visit {
     const isInside = isAllowed && program.constraints.every(({ holds }) => holds());
     const state = [...program.next];

@@ -1,9 +1,9 @@
-/** How a walk chooses its steps. A strategy decides only where to look, never what counts as a failure. */
+/** Strategies choose the steps of a guided walk. They never decide what counts as a failure. */
 import type { Random } from '../../runtime/random.ts';
 import type { Successors, Visit } from './steppedModel.ts';
 
 export interface Strategy {
-  /** Where the next walk continues an earlier one; undefined to start from an initial state. */
+  /** The state from which the next walk resumes, or undefined to start from an initial state. */
   resume(): Visit | undefined;
   /** Called once `at` has been checked. Returns one of `options`, or undefined to end the walk. */
   next(at: Visit, successors: Successors, options: readonly Visit[]): Visit | undefined;

@@ -1,4 +1,7 @@
-/** Counts what guided walks have covered. The size of the model is unknown, so nothing is a share of its states. */
+/**
+ * Counts the states, actions and guards that guided walks have covered. The size of the model is
+ * unknown, so states are never reported as a percentage.
+ */
 import type { GuidedCoverage } from '../../report/schemas/guidedCoverage.ts';
 import { placeOf } from '../../spec/syntax.ts';
 import type { SteppedModel, Successors, Visit } from './steppedModel.ts';
@@ -9,9 +12,9 @@ const statesMax = 4_000_000;
 export class WalkCoverage {
   readonly #model: SteppedModel;
   readonly #states = new Set<number>();
-  /** By label. */
+  /** The number of steps taken with each label. */
   readonly #taken: Float64Array;
-  /** By guard outcome: see `Successors.outcomes`. */
+  /** 1 for each guard outcome that has occurred, indexed as in `Successors.outcomes`. */
   readonly #outcomes: Uint8Array;
   #depth = 0;
 
@@ -27,7 +30,7 @@ export class WalkCoverage {
     for (const outcome of outcomes) this.#outcomes[outcome] = 1;
   }
 
-  /** The code took a step with this label, and the result matched the model's. */
+  /** Records that the code took a step with this label, and that the result matched the model's. */
   took(label: number): void {
     this.#taken[label]! += 1;
   }
@@ -58,7 +61,10 @@ export class WalkCoverage {
   }
 }
 
-/** Combines the coverage of parallel runs. They may have seen the same states, so the largest count stands. */
+/**
+ * Combines the coverage of parallel runs. They may have seen the same states, so the number of
+ * states is the maximum rather than the sum.
+ */
 export function mergeCoverage(a: GuidedCoverage, b: GuidedCoverage): GuidedCoverage {
   return {
     ...a,

@@ -1,4 +1,4 @@
-/** When guided walks end. */
+/** The limits on the steps, time and depth of guided walks. */
 import { timerMsMax } from '../../sources/watchdog.ts';
 
 /** The walks end at whichever of `steps` and `seconds` comes first. With neither, they take 10 seconds. */
@@ -25,7 +25,7 @@ export function walkLimits({ steps, seconds, depth = depthDefault }: GuidedBudge
   return { steps: steps ?? Infinity, budgetMs, depth };
 }
 
-/** A time limit is there for code that hangs, so it starts counting once the time budget is spent. */
+/** Adds the walks' time budget to a timeout, which is only meant to catch code that hangs. */
 export function timeoutBeyond(
   { budgetMs = Infinity }: Partial<WalkLimits>,
   timeoutMs: number,

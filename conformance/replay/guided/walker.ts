@@ -30,16 +30,16 @@ export interface WalkSetting {
   readonly onProgress?: ((steps: number) => void) | undefined;
 }
 
-/** Code and model differ. */
+/** A difference between the code and the model. */
 export interface Mismatch {
   readonly failure: Failure;
-  /** From an initial state to the failure; absent where there is no such path. */
+  /** The path from an initial state to the failure, if there is one. */
   readonly path?: readonly Visit[];
-  /** The label that the code was asked for after the path, if any. */
+  /** The label that was called on the code after the path, if any. */
   readonly probe?: number;
 }
 
-/** The model violates its own cfg. `property` is absent for a deadlock. */
+/** A violation of the model's own cfg. `property` is undefined for a deadlock. */
 export interface ModelViolation {
   readonly visit: Visit;
   readonly property: string | undefined;
@@ -49,9 +49,9 @@ export type Finding = Mismatch | ModelViolation;
 
 /** Values are interned for comparison. Beyond this many, the next walk gets an empty table. */
 const valuesMax = 1_000_000;
-/** After this many walks without any step, no initial state seems to have one. */
+/** After this many walks without a single step, the run assumes that no initial state has one. */
 const idleWalksMax = 1_000;
-/** A walk ends where hidden variables leave more states possible than this. */
+/** A walk ends when hidden variables leave more than this many states possible. */
 const possibleStatesMax = 1_000;
 const turnMs = 50;
 
@@ -73,14 +73,14 @@ export class Walker {
     this.#deadline = performance.now() + setting.limits.budgetMs;
   }
 
-  /** A slow start must not use up the budget: a run without a step would fail. */
+  /** The time budget applies only after the first step, because a run without steps would fail. */
   get isOver(): boolean {
     const { limits, options } = this.setting;
     const isLate = this.steps > 0 && performance.now() >= this.#deadline;
     return this.steps >= limits.steps || isLate || options.signal?.aborted === true;
   }
 
-  /** Walks until the budget is spent or something is found. */
+  /** Walks until the budget is spent, or until a mismatch or violation is found. */
   async run(): Promise<Finding | undefined> {
     while (!this.isOver && (this.steps > 0 || this.walks < idleWalksMax)) {
       this.walks += 1;
@@ -111,7 +111,7 @@ export class Walker {
     return { failure: rest, path, ...(failing.probe !== undefined && { probe: failing.probe }) };
   }
 
-  /** Returns a promise now and then, so that progress and cancellation get through. */
+  /** Yields to the event loop periodically, so that progress and cancellation are delivered. */
   pause(): Promise<void> | undefined {
     if (performance.now() < this.#turnEnd) return undefined;
     this.#turnEnd = performance.now() + turnMs;
@@ -130,7 +130,7 @@ export class Walker {
     return corrupt ? { ...successors, steps: successors.steps.flatMap(corrupt) } : successors;
   }
 
-  /** The code took this step, and the result matched the model's. */
+  /** Records that the code took this step, and that the result matched the model's. */
   took(step: Visit): void {
     const { model, binding } = this.setting;
     this.coverage.took(step.label);
@@ -145,10 +145,10 @@ type Arrival = readonly [Visit, (steps: readonly Visit[]) => number];
 class Walk {
   readonly #graph: GrowingGraph;
   readonly #ignored: Uint8Array;
-  /** By node: the states that the code may be in. There is one unless variables are hidden. */
+  /** The states that the code may be in, by node. There is only one unless variables are hidden. */
   #possible = new Map<number, Successors>();
 
-  /** `script` has the steps of an earlier walk that this one resumes. */
+  /** `script` lists the steps of the earlier walk that this walk resumes. */
   constructor(
     private readonly walker: Walker,
     private readonly driver: Driver,
@@ -184,7 +184,7 @@ class Walk {
     );
   }
 
-  /** The path is added to the graph for reports only. */
+  /** Jumps to the end of the script. Its path is added to the graph only for failure reports. */
   #skipScript(start: number): ModelViolation | undefined {
     const edges = this.#graph.addPath(start, this.script.splice(0));
     for (const edge of edges) this.#continueWith(edge);
@@ -196,13 +196,16 @@ class Walk {
     this.execution.continueWith!({ edge, state, choice });
   }
 
-  /** Pure code has now taken every step of this state, and any walk can continue after one of them. */
+  /**
+   * Saves the result of every step of pure code from this state, so that any walk can resume after
+   * one of them.
+   */
   #recordBranches(): void {
     const { walker } = this;
     for (const { edge, state, choice } of this.execution.branches?.() ?? []) {
       const step = this.#graph.stepOf(edge);
       if (step.taken === undefined) walker.took(step);
-      // Several code states may have the same view. Any of them can be the one that continues.
+      // Several code states may have the same view, so choose at random which of them to save.
       if (step.taken === undefined || walker.setting.random.below(2) === 1)
         step.taken = { state, choice };
     }
@@ -239,7 +242,7 @@ class Walk {
     return this.#possible.size > 0 && [...this.#possible.values()].every(({ isBound }) => !isBound);
   }
 
-  /** Returns the edges that match the code's step, or undefined where the walk ends. */
+  /** Takes one step. Returns the edges that match it, or undefined if the walk ends here. */
   async #step(): Promise<readonly number[] | undefined> {
     const { edgeLabel } = this.#graph;
     const refused = new Set<number>();
@@ -275,7 +278,7 @@ class Walk {
     return chosen && edges[steps.indexOf(chosen)];
   }
 
-  /** Asks for the action of `edge`. Undefined if the code refuses it, and is allowed to. */
+  /** Calls the action of `edge`. Returns undefined if the code legitimately refuses it. */
   async #take(edge: number, firstChoice?: number): Promise<readonly number[] | undefined> {
     const { walker, execution } = this;
     if (execution.continueWith !== undefined) {

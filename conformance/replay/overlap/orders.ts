@@ -3,14 +3,15 @@ import { edgeSource } from '../../graph/graph.ts';
 import { edgesOf, type Nodes } from '../compare.ts';
 import type { RunningDriver } from '../running/runningDriver.ts';
 
-/** What one call of a group reported. */
+/** The result that one call of a group reported. */
 export interface Answer {
-  /** The label that the call performed, or was asked for if it refused. */
+  /** The label that the call performed, or the requested label if the call refused. */
   readonly label: number;
   readonly taken: boolean;
   /**
-   * How far the result is the code's verdict. A guard in the binding can read bookkeeping that an
-   * earlier call has yet to update, and then refuse wrongly or report a step that did nothing.
+   * How far the result can be trusted to come from the code. A guard in the binding can read
+   * bookkeeping that an earlier call has yet to update, and then refuse wrongly or report a step
+   * that did nothing.
    *
    * - `strict`: the binding has no such guards.
    * - `awaited`: the action returned a value after awaiting something.
@@ -18,7 +19,7 @@ export interface Answer {
    * - `unconfirmed`: the action decided before the other calls could take effect.
    */
   readonly trust: 'strict' | 'awaited' | 'void' | 'unconfirmed';
-  /** The calls that must precede it, because they returned before it began. */
+  /** The calls that must precede this call, because they returned before it started. */
   readonly after: readonly number[];
 }
 
@@ -53,7 +54,7 @@ function search<S>(driver: RunningDriver<S>, nodes: Nodes, size: number, moves: 
   return orders;
 }
 
-/** Every order of the labels, in which a call is refused exactly where it is disabled. */
+/** Returns every order of the labels. In each, a call is refused exactly where it is disabled. */
 export function modelOrders<S>(
   driver: RunningDriver<S>,
   nodes: Nodes,
@@ -65,7 +66,7 @@ export function modelOrders<S>(
   });
 }
 
-/** The orders that explain the results of the calls. */
+/** Returns the orders that are consistent with the results of the calls. */
 export function explainingOrders<S>(
   driver: RunningDriver<S>,
   nodes: Nodes,
@@ -78,7 +79,8 @@ export function explainingOrders<S>(
     if (!after.every((earlier) => before.some((step) => step.call === earlier))) return [];
     const edges = edgesOf(driver, [node], label);
     if (taken) {
-      // Two calls of one action that both succeed are the classic race, so they get no such excuse.
+      // A call that another action preempted may have done nothing. This does not apply to two
+      // calls of the same action: if both succeed, that is the classic race.
       const wasPreempted = before.some(
         (step) => step.call < call && actionOf(step.call) !== actionOf(call),
       );
@@ -88,7 +90,7 @@ export function explainingOrders<S>(
     const mayRefuse =
       edges.length === 0 ||
       driver.binding.refines === true ||
-      // Labels do not say which choices are enabled.
+      // An enabled label does not imply that this particular choice is enabled.
       driver.call(label).choices !== undefined ||
       trust === 'unconfirmed' ||
       (trust !== 'strict' && anyTaken);

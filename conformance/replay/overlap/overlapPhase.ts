@@ -1,4 +1,7 @@
-/** The strategy that begins enabled actions together: linearizability, with the spec as the model. */
+/**
+ * The replay strategy that starts enabled actions concurrently. It checks linearizability, with the
+ * spec as the sequential model.
+ */
 import { performance } from 'node:perf_hooks';
 import type { AnyRunningBinding } from '../../binding/loadBinding.ts';
 import type { Failure } from '../failure.ts';
@@ -9,14 +12,14 @@ import { RunningDriver } from '../running/runningDriver.ts';
 import { OverlapRunner } from './overlapRun.ts';
 import { noGap, Plan, Policy, SocketWatch, type OverlapCase } from './plan.ts';
 
-/** Waiting for a call that blocks is slow, so each combination of actions gets only a few chances. */
+/** Waiting for a blocked call is slow, so each combination of actions may block only this often. */
 const waitsMax = 2;
 const seedsPerFollowUp = 12;
 
 const usesSockets =
   'calls were not overlapped, because failures over real sockets may not repeat; set `overlap` in the binding to true or false';
 
-/** Runs one subject at a time, and stops at the first failure. */
+/** Runs one instance of the code at a time, and stops at the first failure. */
 export async function runOverlaps(context: ReplayContext): Promise<ShardResult> {
   const { graph, binding, options, settings } = context;
   const driver = new RunningDriver(graph, binding as AnyRunningBinding, options);
@@ -96,7 +99,7 @@ function isVirtual<S>({ deterministic = false }: RunningDriver<S>['binding']): b
   return typeof deterministic === 'object' ? deterministic.autoAdvance !== false : deterministic;
 }
 
-/** Reduces a failing case to fewer calls, a shorter follow-up, an earlier state and no gap. */
+/** Shrinks a failing case to fewer calls, a shorter follow-up, an earlier state and no gap. */
 async function shrinkOverlap<S>(
   found: { readonly given: OverlapCase; readonly failure: Failure },
   runner: OverlapRunner<S>,

@@ -1,28 +1,28 @@
 /** The part of a failure that describes overlapping calls, and its text. */
 
 export interface OverlapReport {
-  /** The step at which the calls were begun. */
+  /** The step at which the calls were started. */
   readonly step: number;
-  /** In the order in which they were begun. */
+  /** The calls, in the order in which they were started. */
   readonly calls: readonly {
     readonly label: string;
     readonly choice?: string;
     readonly result: string;
-    /** The calls, numbered from 1, that had returned before this one began. */
+    /** The calls, numbered from 1, that had returned before this call started. */
     readonly after?: readonly number[];
   }[];
   /** The delay between their starts, if any. */
   readonly gap?: string;
-  /** What the model allows. Present only if the failure is in these calls rather than after them. */
+  /** The orders that the model allows. Present only if these calls failed, not a later step. */
   readonly orders?: readonly string[];
 }
 
-/** The name of the group as one step. */
+/** The label under which the group appears as a single step. */
 export function overlapLabel(calls: readonly { readonly label: string }[]): string {
   return calls.map(({ label }) => label).join(' || ');
 }
 
-/** What follows the path in the text of a failure. */
+/** The lines that follow the path in the text of a failure. */
 export function overlapLines({ step, calls, gap, orders = [] }: OverlapReport): string[] {
   return [
     `calls begun ${gap === undefined ? 'together' : `${gap} apart`} at step ${step}:`,

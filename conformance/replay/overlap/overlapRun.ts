@@ -1,6 +1,7 @@
-// Runs one case on a new subject: the path to its state, the overlapping calls, and the follow-up. The results and
-// the final state must match an order of the calls that the model allows. A failure reports what each call returned,
-// and what the model allows instead.
+// Runs one overlap case on a new instance of the code: the path to its state, the overlapping
+// calls, and the follow-up steps. The results and the final state must match an order of the calls
+// that the model allows. A failure reports what each call returned, and what the model allows
+// instead.
 
 import { performance } from 'node:perf_hooks';
 import { edgeSource } from '../../graph/graph.ts';
@@ -24,9 +25,9 @@ import type { Gap, OverlapCase, Policy, SocketWatch } from './plan.ts';
 
 interface PlannedCall {
   readonly label: number;
-  /** Finds the call's choice among those currently offered; -1 if it has gone. */
+  /** Returns the index of the call's choice among the current choices, or -1 if it is gone. */
   readonly find: (choices: readonly unknown[]) => number;
-  /** Another call of the group can disable it, so it may block. */
+  /** Another call of the group can disable this call, so it may block. */
   readonly contested: boolean;
 }
 
@@ -34,7 +35,7 @@ interface BegunCall extends OpenCall {
   readonly label: number;
   readonly choice: unknown;
   readonly contested: boolean;
-  /** The calls that had returned an awaited result before this one began. */
+  /** The calls that had returned an awaited result before this call started. */
   readonly after: readonly number[];
 }
 
@@ -46,8 +47,8 @@ const isTaken = ({ result }: BegunCall): boolean =>
   result !== undefined && 'answer' in result && result.answer !== false;
 
 /**
- * Resolves when every call has ended, or when only blocked calls remain. `virtualMs` is how long the
- * calls take one after another.
+ * Starts the calls, and resolves when all have ended or only blocked calls remain. `virtualMs` is
+ * the virtual time that the calls take when run one after another.
  */
 async function beginTogether<S>(
   session: Session<S>,
@@ -82,7 +83,7 @@ async function beginTogether<S>(
   let timer: NodeJS.Timeout | undefined;
   waits.push(new Promise((resolve) => (timer = real.setTimeout(resolve, graceMs))));
   if (runtime !== undefined) {
-    // A blocked call that polls must not move time until, for example, the winner's lease expires.
+    // A blocked call that polls must not advance time so far that, say, the winner's lease expires.
     runtime.horizon = horizon;
     // An exception from a timer also rejects the calls, which report it.
     if (runtime.autoAdvance) waits.push(runtime.settle().catch(() => undefined));
@@ -93,12 +94,12 @@ async function beginTogether<S>(
   return begun;
 }
 
-/** Calls that were begun together at `node`, which `path` leads to. */
+/** Calls that were started together at `node`, the end of `path`. */
 interface Group<S> {
   readonly session: Session<S>;
   readonly node: number;
   readonly path: readonly PathEdge[];
-  /** Where the model could be then, given hidden variables. */
+  /** The nodes at which the model could have been at that time, given hidden variables. */
   readonly nodes: Nodes;
   readonly calls: readonly BegunCall[];
   readonly gap: Gap;
@@ -110,7 +111,7 @@ type Problem =
 
 const ordersMax = 6;
 
-/** The group itself failed. `failing` is omitted, since no sequential path reproduces it. */
+/** Reports a failure of the group itself. It omits `failing`: no sequential path reproduces it. */
 function groupFailure<S>(group: Group<S>, problem: Problem): Failure {
   const { session, node, nodes, path, calls } = group;
   const { driver } = session;
@@ -130,7 +131,7 @@ function groupFailure<S>(group: Group<S>, problem: Problem): Failure {
   return withText(report);
 }
 
-/** A later step failed. The path shows the group in an order that matched. */
+/** Reports the failure of a later step. The path shows the group in an order that matched. */
 function followUpFailure<S>(
   group: Group<S>,
   orders: readonly Order[],
@@ -225,25 +226,29 @@ function orderText<S>({ session, calls }: Group<S>, { steps }: Order): string {
 }
 
 /**
- * `skipped`: the code did not reach the state, or the calls could not all be begun. `blocked` and
- * `threw`: a call did so where another can disable it, which is legal and leaves nothing to compare.
+ * - `skipped`: the code did not reach the state, or not all calls could be started.
+ * - `blocked` and `threw`: a call that another call can disable blocked or threw. That is legal,
+ *   and leaves nothing to compare.
  */
 export type CaseResult = 'matched' | 'skipped' | 'blocked' | 'threw' | Failure;
 
-/** The state after the calls, and the orders that explain both it and their results. */
+/** The state after the calls, and the orders that are consistent with it and with their results. */
 interface Match {
   readonly row: Int32Array;
   readonly orders: readonly Order[];
 }
 
-/** `observe` may wait only for the latest call. The others get these delays before a mismatch counts. */
+/**
+ * `observe` may wait only for the latest call. Before a mismatch is reported, the state is observed
+ * again after each of these delays, so that the other calls can take effect.
+ */
 const lateEffectsMs = [25, 200];
-/** Code that picks among results at random may take an edge the next time. */
+/** Code that picks its result at random may take an edge on a retry, so retry up to this often. */
 const missesMax = 8;
 
 export class OverlapRunner<S> {
   steps = 0;
-  /** By edge that was taken alone: the key of its choice, and the virtual time that it took. */
+  /** For each edge that was run alone: the key of its choice, and the virtual time it took. */
   private readonly known = new Map<number, { readonly key: string; readonly virtualMs: number }>();
   private readonly wrongChoices = new Set<string>();
   /** How many times in a row the code has failed to take each edge. */
@@ -257,17 +262,17 @@ export class OverlapRunner<S> {
 
   async run(given: OverlapCase): Promise<CaseResult> {
     const { known } = this;
-    // Each call runs alone first, which finds its choice.
+    // Run each call alone first, to find the choice that takes its edge.
     for (const edge of given.edges) {
       if (known.has(edge)) continue;
-      const result = await this.after(given, [edge], () => Promise.resolve('skipped'));
+      const result = await this.runAfterPath(given, [edge], () => Promise.resolve('skipped'));
       if (result !== 'skipped' || !known.has(edge)) return result;
     }
-    return this.after(given, [], (session) => this.overlap(session, given));
+    return this.runAfterPath(given, [], (session) => this.runOverlap(session, given));
   }
 
-  /** Runs `body` on a subject that has reached the case's state and then taken `more`. */
-  private async after(
+  /** Runs `body` on an instance that has reached the case's state and then taken `more`. */
+  private async runAfterPath(
     { node, seed }: OverlapCase,
     more: readonly number[],
     body: (session: Session<S>) => Promise<CaseResult>,
@@ -302,8 +307,10 @@ export class OverlapRunner<S> {
   }
 
   /**
-   * `wrong-choice`: the choice led elsewhere, so a new instance must try the next one. `missed`: the
-   * code refused the step, or picked another of its legal results.
+   * Makes the code take `edge`.
+   *
+   * - `wrong-choice`: the choice led elsewhere, so a new instance must try the next choice.
+   * - `missed`: the code refused the step, or picked another of its legal results.
    */
   private async follow(
     session: Session<S>,
@@ -322,7 +329,7 @@ export class OverlapRunner<S> {
       const before = instance.runtime?.now ?? 0;
       const edges = await session.attempt(call, choice);
       if (edges === undefined) continue;
-      this.count(edges);
+      this.countStep(edges);
       const virtualMs = (instance.runtime?.now ?? 0) - before;
       // Without choices, the call is the same whichever of its results the code picks.
       for (const each of call.choices === undefined ? [edge] : edges)
@@ -335,7 +342,7 @@ export class OverlapRunner<S> {
     return call.choices === undefined && (await session.stutters(edge)) ? 'arrived' : 'missed';
   }
 
-  /** Takes random steps, and tries the disabled actions in between. */
+  /** Takes random steps, and checks between them that the code refuses the disabled actions. */
   private async wander(session: Session<S>, random: Random, count: number): Promise<void> {
     const { driver } = this;
     for (let i = 0; i < count && !session.nodes.some((node) => driver.isLeaf(node)); i += 1) {
@@ -348,18 +355,18 @@ export class OverlapRunner<S> {
       });
       if (edges.length === 0) return;
       const step = await session.take(random.pick(edges), (n) => random.permutation(n));
-      if (typeof step === 'object') this.count(step.edges);
+      if (typeof step === 'object') this.countStep(step.edges);
     }
   }
 
-  private count(edges: readonly number[]): void {
+  private countStep(edges: readonly number[]): void {
     this.steps += 1;
     if (edges.length === 1) this.driver.coverage.cover(edges[0]!);
   }
 
-  private async overlap(session: Session<S>, given: OverlapCase): Promise<CaseResult> {
+  private async runOverlap(session: Session<S>, given: OverlapCase): Promise<CaseResult> {
     const { driver, known } = this;
-    const planned = this.planned(session, given);
+    const planned = this.planCalls(session, given);
     if (planned === undefined || this.sockets.seen) return 'skipped';
     const { runtime } = session.instance;
     const advances = runtime?.advances;
@@ -374,7 +381,7 @@ export class OverlapRunner<S> {
     if (thrown !== undefined && 'error' in thrown) return this.threw(group, thrown.error);
     if (calls.some(({ result }) => result === undefined)) return 'blocked';
     if (calls.some(({ result }) => 'error' in result!)) return 'threw';
-    // A guard before `advance` runs before the other calls have taken effect.
+    // If a call advanced time, the guards before that ran before the other calls took effect.
     const answers = calls.map((call) => this.answerOf(call, runtime?.advances === advances));
     const explaining = explainingOrders(driver, session.nodes, answers);
     let match: Match;
@@ -385,10 +392,10 @@ export class OverlapRunner<S> {
     }
     if (match.orders.length === 0) return groupFailure(group, { row: match.row, explaining });
     if (calls.length < 2) return 'skipped';
-    return (await this.followUp(group, { ...match, explaining }, given)) ?? 'matched';
+    return (await this.runFollowUp(group, { ...match, explaining }, given)) ?? 'matched';
   }
 
-  private planned(session: Session<S>, { edges }: OverlapCase): PlannedCall[] | undefined {
+  private planCalls(session: Session<S>, { edges }: OverlapCase): PlannedCall[] | undefined {
     const { driver, known } = this;
     const labels = edges.map((edge) => driver.graph.edgeLabel[edge]!);
     const keys = edges.map((edge) => known.get(edge)!.key);
@@ -410,7 +417,7 @@ export class OverlapRunner<S> {
     if (result === undefined || !('error' in result)) return false;
     if (!contested || this.policy.strict || result.error instanceof RunEnded) return true;
     if (calls.some(isTaken)) return false;
-    // Every call lost. Refining code may refuse them all, but it may not deadlock.
+    // No call succeeded. Refining code may refuse them all, but it must not deadlock.
     return this.driver.binding.refines !== true || result.error instanceof NoAnswer;
   }
 
@@ -453,7 +460,7 @@ export class OverlapRunner<S> {
     return found;
   }
 
-  private async followUp(
+  private async runFollowUp(
     group: Group<S>,
     { orders, row, explaining }: Match & { readonly explaining: readonly Order[] },
     { seed, followUp }: OverlapCase,

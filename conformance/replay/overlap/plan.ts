@@ -11,9 +11,9 @@ import { edgesOf, type Nodes } from '../compare.ts';
 import type { RunningDriver } from '../running/runningDriver.ts';
 import { isContested, leavesTheBound, modelOrders } from './orders.ts';
 
-/** Two sleeps that overlap last only as long as one. */
+/** Words that mark an action as passing time. Two overlapping sleeps last only as long as one. */
 const timeWord = /^(tick|wait|sleep|time|elaps|expir|advanc|clock|delay)/;
-/** These replace the instance that the other call is using. */
+/** Actions with these words in their names replace the instance that the other call is using. */
 const lifecycleWord = /^(crash|kill|stop|shut|close|re(start|boot|open|load|set|cover|connect))/;
 
 const words = (name: string): string[] =>
@@ -22,7 +22,9 @@ const words = (name: string): string[] =>
 export const passesTime = (action: string): boolean => words(action).some((w) => timeWord.test(w));
 
 export class Policy<S> {
-  /** Every result is the code's own verdict, and a caller may overlap with itself. */
+  /**
+   * In strict mode every result comes from the code itself, and a caller may overlap with itself.
+   */
   readonly strict: boolean;
   /** The actions that are excluded only because of their names. */
   readonly guessed: readonly string[];
@@ -55,7 +57,7 @@ export class Policy<S> {
     return !this.excluded.has(this.driver.graph.labels[label]!.action);
   }
 
-  /** Whether the labels may be begun together where the model is in one of `nodes`. */
+  /** Whether the labels may be started together when the model is in one of `nodes`. */
   allows(nodes: Nodes, labels: readonly number[]): boolean {
     const { driver } = this;
     const orders = modelOrders(driver, nodes, labels);
@@ -63,7 +65,7 @@ export class Policy<S> {
     const timed = labels.filter((label) => passesTime(driver.graph.labels[label]!.action));
     if (timed.length > 1 && !this.strict) return false;
     if (!labels.some((_, call) => isContested(orders, call))) return true;
-    // Without offers, the code is never asked for a step that may be disabled.
+    // If disabled actions are not probed, the code must never get a call that may be disabled.
     if (!driver.offers) return false;
     // A binding often checks on the caller's behalf that a call is legal, and then awaits it.
     const callers = labels
@@ -72,7 +74,10 @@ export class Policy<S> {
     return this.strict || new Set(callers).size === callers.length;
   }
 
-  /** By convention, the first argument. Actions without arguments share one caller. */
+  /**
+   * The caller of an action is, by convention, its first argument. Actions without arguments share
+   * one caller.
+   */
   callerOf(label: number): number {
     const { labels, values } = this.driver.graph;
     const [first] = labels[label]!.args;
@@ -100,7 +105,7 @@ export class SocketWatch {
   }
 }
 
-/** How long a call starts after the previous one. */
+/** The delay between the starts of two consecutive calls. */
 export interface Gap {
   readonly unit: 'microtask' | 'event-loop turn';
   readonly count: number;
@@ -131,7 +136,7 @@ const roundsMax = 64;
 const followUp = 6;
 
 export class Plan<S> {
-  /** Each class lists its pairs by depth. */
+  /** The equivalence classes of pairs. Each lists its pairs in order of depth. */
   private readonly classes: readonly (readonly Pair[])[];
   private readonly random: Random;
 
@@ -142,7 +147,7 @@ export class Plan<S> {
   ) {
     this.random = new Random(seed, -2);
     const classes = new Map<string, Pair[]>();
-    for (const node of this.nodes()) {
+    for (const node of this.sampleNodes()) {
       const edges = this.random.shuffled(this.startable(node)).slice(0, edgesPerNode);
       for (const pair of edges.flatMap((a) => edges.map((b) => ({ node, edges: [a, b] })))) {
         if (!this.allows(pair)) continue;
@@ -171,7 +176,7 @@ export class Plan<S> {
     }
   }
 
-  /** Pairs of the same actions in states nearer to the start, nearest first. */
+  /** Returns the pairs of the same actions in states closer to the start, closest first. */
   shallower({ node, edges }: Pair): Pair[] {
     const { depth } = pathTree(this.driver.graph);
     const wanted = this.actionsOf(edges);
@@ -193,7 +198,7 @@ export class Plan<S> {
     return edges.map((edge) => labels[edgeLabel[edge]!]!.action).join();
   }
 
-  private nodes(): number[] {
+  private sampleNodes(): number[] {
     const { order } = pathTree(this.driver.graph);
     const all = order.length <= shallowNodes + sampledNodes;
     const deep = (): number => shallowNodes + this.random.below(order.length - shallowNodes);
@@ -203,7 +208,10 @@ export class Plan<S> {
     return places.sort((a, b) => a - b).map((place) => order[place]!);
   }
 
-  /** One edge for each call that can be made: edges of one label differ only by their choice. */
+  /**
+   * Returns one edge for each call that can be made. Edges with the same label are distinct calls
+   * only if the action has choices.
+   */
   private startable(node: number): number[] {
     const { driver } = this;
     const { edgeLabel } = driver.graph;

@@ -1,9 +1,10 @@
 /**
- * Behaviours on the real code: a path through a graph, or a random walk of TLC, step by step. The
- * code's state is carried along, not decoded from the model's, and must show the model's state after
- * every step; what the clients saw on the way is the history.
+ * Replays one behaviour on pure code, step by step: a path through a graph, or a random walk by
+ * TLC. The code's state is carried from step to step rather than decoded from the model's, and its
+ * view must equal the model's state after every step. The events that clients see along the way
+ * form the history.
  *
- * Where several results show the same state, the first is carried on.
+ * If several results of a step have the same view, replay continues with the first.
  */
 import type { EdgeLabel, StateGraph } from '../../graph/graph.ts';
 import type { Trace } from '../../graph/traces/simulation.ts';
@@ -44,7 +45,9 @@ export function traceOf(graph: StateGraph, path: Path): Trace {
   return { variables, values, length: path.edges.length + 1, states, labels };
 }
 
-/** The first `steps` steps of a trace, but none from the first ignored action on. */
+/**
+ * Truncates a trace to `steps` steps, or just before its first ignored action if that is earlier.
+ */
 export function tracePrefix(trace: Trace, steps: number, ignored: readonly string[] = []): Trace {
   const at = trace.labels.findIndex((label) => label && ignored.includes(label.action));
   const length = Math.min(trace.length, steps + 1, at < 0 ? Infinity : at + 1);
@@ -60,7 +63,7 @@ interface Step<S> {
   readonly choice: unknown;
 }
 
-/** The code's state at a node that was reached by its shortest path, and the history up to there. */
+/** The code's state at a node that was reached by its shortest path, and the history up to it. */
 interface Checkpoint<S> {
   readonly state: S;
   readonly events: readonly HistoryEvent[];
@@ -117,7 +120,7 @@ export class BehaviourRunner<S> {
     return this.follow(traceOf(graph, path), shared);
   }
 
-  /** `shared`: the nodes of the trace's first states, as far as it is a shortest path. */
+  /** `shared` lists the nodes of the longest prefix of the trace that is a shortest path. */
   private follow(trace: Trace, shared: readonly number[], probe?: Probe): BehaviourResult {
     if (trace.values !== this.values || trace.variables.join() !== this.variables.join())
       throw new TypeError('the trace and the runner have different variables or value tables');
@@ -128,7 +131,7 @@ export class BehaviourRunner<S> {
     try {
       let state = known === undefined ? this.start(trace) : known.state;
       for (at = Math.max(at, 0); at < trace.length - 1; at += 1) {
-        const step = this.step(trace, at, state);
+        const step = this.takeStep(trace, at, state);
         this.record(step, state, events);
         state = step.state;
         const node = shared[at + 1];
@@ -136,11 +139,11 @@ export class BehaviourRunner<S> {
         if (node !== undefined && checkpoints.size < checkpointsMax && seal(state))
           checkpoints.set(node, { state, events: [...events] });
       }
-      if (probe !== undefined) this.probe(state, probe);
+      if (probe !== undefined) this.runProbe(state, probe);
       return { verdict: 'ok', steps: at, events };
     } catch (error) {
       const label = at === trace.length - 1 ? probe?.label : trace.labels[at];
-      const failure = this.failure(trace, at, { label, ...rejectionOf(error) });
+      const failure = this.buildFailure(trace, at, { label, ...rejectionOf(error) });
       return { verdict: 'violation', steps: Math.max(at, 0), events, failure };
     }
   }
@@ -164,8 +167,8 @@ export class BehaviourRunner<S> {
     throw new Rejected({ kind: 'init', summary });
   }
 
-  /** The code's step from state `at` of the trace to the next. */
-  private step(trace: Trace, at: number, state: S): Step<S> {
+  /** Makes the code take the step from state `at` of the trace to the next state. */
+  private takeStep(trace: Trace, at: number, state: S): Step<S> {
     seal(state);
     const given = trace.labels[at];
     let found: Step<S> | undefined;
@@ -186,7 +189,7 @@ export class BehaviourRunner<S> {
     return found;
   }
 
-  /** The code stays as it is where the model moves a hidden `pc` alone. */
+  /** If the step changes only a hidden `pc`, the code matches it by keeping its state. */
   private stay(trace: Trace, at: number, state: S): Step<S> | undefined {
     const width = this.variables.length;
     const [label] = this.candidates(trace.labels[at]);
@@ -195,7 +198,7 @@ export class BehaviourRunner<S> {
     return { label, number: this.invoker.numberOf(label), state, choice: undefined };
   }
 
-  private probe(state: S, { label, allowed }: Probe): void {
+  private runProbe(state: S, { label, allowed }: Probe): void {
     const { reader, row, values } = this;
     seal(state);
     this.invoker.visit(state, this.invoker.numberOf(label), (result, choice) => {
@@ -206,7 +209,7 @@ export class BehaviourRunner<S> {
     });
   }
 
-  /** The labels a step may have: one, if the trace specifies it. */
+  /** The labels that a step may have. There is only one if the trace specifies it in full. */
   private candidates(given: EdgeLabel | undefined): readonly EdgeLabel[] {
     const { parameterNames, labels } = this.options;
     if (given !== undefined && (parameterNames[given.action]?.length ?? 0) === given.args.length)
@@ -221,13 +224,13 @@ export class BehaviourRunner<S> {
     return given === undefined ? labels : labels.filter(({ action }) => action === given.action);
   }
 
-  /** Whether the view of `state` is state `at` of the trace. */
+  /** Whether the view of `state` equals state `at` of the trace. */
   private shows(state: S, trace: Trace, at: number): boolean {
     this.read(state);
     return this.reader.equal(this.row, trace.states, at * this.variables.length);
   }
 
-  /** Sets `view` and `row`. */
+  /** Reads the view of `state` into `view` and `row`. */
   private read(state: S): void {
     this.view = attempt('view', () => this.binding.view(state));
     this.reader.read(this.view, this.row);
@@ -244,7 +247,7 @@ export class BehaviourRunner<S> {
   }
 
   /** `at` is the state before the failed step, or -1 if the first state does not match. */
-  private failure(trace: Trace, at: number, rejection: Rejection): Failure {
+  private buildFailure(trace: Trace, at: number, rejection: Rejection): Failure {
     const where = new FailureLocator(
       lineOf(trace),
       this.options.parameterNames,
@@ -262,7 +265,7 @@ export class BehaviourRunner<S> {
   }
 }
 
-/** Converts an error of the code. Rethrows any other. */
+/** Converts an error thrown by the code under test to a rejection. Rethrows any other error. */
 function rejectionOf(error: unknown): Rejection {
   if (error instanceof Rejected) return error.rejection;
   if (error instanceof ViewError) return { kind: 'view', summary: error.summary };
@@ -273,11 +276,11 @@ function rejectionOf(error: unknown): Rejection {
   return { kind, summary: error.summary(kind), choice, error: errorOf(cause) };
 }
 
-/** A trace as a graph of one line, a node a state, so that reports can walk it. */
+/** Converts a trace to a linear graph with one node per state, for use in failure reports. */
 export function lineOf(trace: Trace): StateGraph {
   const { variables, values, states, length } = trace;
   const edgeCount = Math.max(0, length - 1);
-  const unknown: EdgeLabel = { action: '(not told)', args: [] };
+  const unknown: EdgeLabel = { action: '(unknown action)', args: [] };
   return {
     variables,
     values,

@@ -1,8 +1,11 @@
 /**
- * One code state at one node: everything the code can do there, against every edge the node has.
+ * Expands one code state at one node of the graph: calls every action, and compares the results
+ * with the node's edges. This is the hot loop of replay, so scratch arrays are reused.
  *
- * Invariants: each result is an edge with that label (else `forbidden`), each edge is a result (else
- * `missing`), and the state is as it was. Scratch arrays are reused: this is the hot loop.
+ * Invariants:
+ * - Every result matches an edge with the same label. Otherwise the failure is `forbidden`.
+ * - Every edge is matched by a result. Otherwise the failure is `missing`.
+ * - The actions leave the input state unchanged.
  */
 import { serialize } from 'node:v8';
 import type { StateGraph } from '../../graph/graph.ts';
@@ -15,20 +18,26 @@ import type { Place, Subject } from './subject.ts';
 /** Called for each result that matches an edge. */
 type OnMatch<S> = (edge: number, result: S, choice: unknown) => void;
 
-/** A label is called twice at one node in so many, to see that it does the same again. */
+/**
+ * To detect nondeterminism, a label is called twice in its first 16 expansions, and then in every
+ * 16th.
+ */
 const repeatEvery = 16;
 const repeatFirst = 16;
 
 export class Expansion<S> {
   private readonly subject: Subject<S>;
   private readonly graph: StateGraph;
-  /** The first edge of each label at this node, and the next edge of the same label; -1 ends. */
+  /**
+   * The node's edges as one linked list per label: the first edge of each label, and the next edge
+   * with the same label. -1 ends a list.
+   */
   private readonly head: Int32Array;
   private next = new Int32Array(0);
   private hit = new Uint8Array(0);
   private readonly threwAt: Int32Array;
   private readonly repeated: Uint8Array;
-  /** Labels of actions that the binding ignores: not run, and not missed. */
+  /** 1 for each label that the binding ignores. Its edges are neither run nor reported missing. */
   private readonly ignored: Uint8Array;
   private readonly row: Int32Array;
   private readonly onResult: Visit<S>;
@@ -51,11 +60,13 @@ export class Expansion<S> {
     this.ignored = subject.ignored;
     this.row = new Int32Array(subject.width).fill(-1);
     this.onMatch = onMatch;
-    this.onResult = (result, choice) => this.result(result, choice);
+    this.onResult = (result, choice) => this.matchResult(result, choice);
     this.onRepeat = (result) => this.mix(result);
   }
 
-  /** `state` must be at `node`, and its view read as the reader's base. */
+  /**
+   * `state` must correspond to `node`, and the caller must have read its view as the reader's base.
+   */
   expand(state: S, node: number, place: Place): void {
     const { subject } = this;
     this.place = place;
@@ -80,7 +91,7 @@ export class Expansion<S> {
     if (before !== undefined && contentOf(state)?.equals(before) === false) this.changed();
   }
 
-  /** Sorts the node's edges by label. */
+  /** Groups the node's edges by label. */
   private enter(): void {
     const { edgeOffset, edgeLabel } = this.graph;
     this.first = edgeOffset[this.node]!;
@@ -97,7 +108,7 @@ export class Expansion<S> {
     }
   }
 
-  /** Notes edges that no result was, and forgets the node's labels. */
+  /** Reports the edges that no result matched, and clears the lists for the next node. */
   private leave(state: S): void {
     const { edgeOffset, edgeLabel } = this.graph;
     const end = edgeOffset[this.node + 1]!;
@@ -117,13 +128,13 @@ export class Expansion<S> {
     return reader.isControlOnly(states, this.node * width, edgeTarget[edge]! * width);
   }
 
-  /** The model goes on and the code stays as it is. */
+  /** Covers an edge on which only the model moves, while the code keeps its state. */
   private stay(state: S, edge: number): void {
     this.subject.coverage.cover(edge);
     this.onMatch?.(edge, state, undefined);
   }
 
-  private result(result: S, choice: unknown): void {
+  private matchResult(result: S, choice: unknown): void {
     const { subject, row } = this;
     if (!subject.readRow(result, row, this.placeOfStep)) return;
     this.print = mixed(this.print, row);
@@ -159,7 +170,7 @@ export class Expansion<S> {
   }
 
   private unstable(): void {
-    // Once a label at a node: its edges are not missed besides.
+    // Report each label once per node, and do not also report its edges as missing.
     if (this.threwAt[this.label] === this.expansions) return;
     this.threwAt[this.label] = this.expansions;
     const { action } = this.subject.where.label(this.label);
@@ -193,8 +204,8 @@ export class Expansion<S> {
   private missing(state: S, edge: number): void {
     const { subject, graph } = this;
     const label = graph.edgeLabel[edge]!;
-    const offered = this.offered(state, label);
-    // Now it leads there: before, it did not.
+    const offered = this.resultRows(state, label);
+    // If this second call reaches the target that the first call missed, the code is unstable.
     if (offered.some((row) => subject.isNode(row, graph.edgeTarget[edge]!))) {
       this.label = label;
       this.unstable();
@@ -203,8 +214,11 @@ export class Expansion<S> {
     this.reject('missing', label, () => missingEdge(graph, edge, offered));
   }
 
-  /** The rows of all results of a label; what throws, or is no TLA+ value, was noted before. */
-  private offered(state: S, label: number): Int32Array[] {
+  /**
+   * Returns the rows of all results of a label. Exceptions and invalid views are swallowed, because
+   * the first call has already reported them.
+   */
+  private resultRows(state: S, label: number): Int32Array[] {
     const { binding, offers, reader, width } = this.subject;
     const rows: Int32Array[] = [];
     try {
@@ -235,7 +249,7 @@ function mixed(print: number, row: Int32Array): number {
   return hash | 0;
 }
 
-/** What a state holds, where sealing cannot keep it; undefined where it cannot be serialized. */
+/** Serializes a state that cannot be sealed, to detect mutation. Undefined if that fails too. */
 function contentOf(state: unknown): Buffer | undefined {
   try {
     return serialize(state);

@@ -1,4 +1,4 @@
-/** The driver of pure code. The code's state is carried along the path, never decoded. */
+/** The driver for pure code. It carries the code's state along the path, and never decodes it. */
 import type { ModelState } from '../../binding/binding.ts';
 import type { AnyBinding } from '../../binding/loadBinding.ts';
 import type { EdgeLabel, StateGraph } from '../../graph/graph.ts';
@@ -50,7 +50,7 @@ export class PureDriver implements Driver {
     const { steps, failure } = result;
     for (let i = 0; i < steps; i += 1) this.coverage.cover(edges[i]!);
     if (failure === undefined) return result;
-    // A trace does not say what else the model allows where it failed, but the graph does.
+    // A trace cannot list the actions that are enabled at the failure, so take them from the graph.
     const node = steps === 0 ? start : graph.edgeTarget[edges[steps - 1]!]!;
     const where = new FailureLocator(graph, options.parameterNames, new Int32Array(0));
     const enabled = failure.step === 0 ? {} : { enabled: where.enabled([node]) };
@@ -78,12 +78,12 @@ export class PureDriver implements Driver {
   }
 }
 
-/** Ends an execution whose failure is in the subject's log. */
+/** Thrown to end an execution whose failure is already in the failure log. */
 class Logged extends Error {}
 
 /**
- * In each state, all of the code's steps are compared with all of the model's. That finds a bug that
- * depends on the path, which one code state per node would hide.
+ * Compares all of the code's steps with all of the model's in every state of a path. This finds
+ * bugs that depend on the path, which a single code state per node would hide.
  */
 class PureExecution implements Execution {
   readonly mayDecline = false;
@@ -122,7 +122,7 @@ class PureExecution implements Execution {
     const starts = this.#starts ?? this.subject.compareInitial();
     if (this.subject.log.total > 0) throw new Logged();
     this.#starts = starts;
-    // Several initial states of the code may have the same view. They take turns.
+    // Several initial states of the code may have the same view, so use them in rotation.
     const matching = starts.filter(({ node }) => node === this.nodes[0]);
     this.#state = matching[this.#runs++ % matching.length]!.state;
   }
@@ -161,7 +161,7 @@ class PureExecution implements Execution {
     return states.map((state) => this.#observe(state));
   }
 
-  /** One call of `results` tries every choice. */
+  /** A single key suffices, because one call of `results` tries every choice. */
   choiceKeys(): string[] {
     return [''];
   }

@@ -1,9 +1,13 @@
-// Replays a whole state graph on pure code. Every edge must lead the code to the model's successor, and every step
-// that the code offers must be an edge. An empty graph never passes.
-// If the binding can decode, each node's code state is built from the model's. Otherwise `PairReplay` explores pairs
-// of a node and a code state, because one code state per node would miss bugs that depend on the path.
-// Invariants: a code state is expanded once at each node that it can be at, and equal keys mean equal states. States
-// with private fields have no such key, so several that look alike are expanded, with a warning.
+// Replays a whole state graph on pure code. Every edge must lead the code to the model's successor,
+// and every step that the code can take must be an edge. An empty graph never passes.
+//
+// If the binding can decode, each node's code state is built from the model's. Otherwise
+// `PairReplay` explores pairs of a node and a code state, because one code state per node would
+// miss bugs that depend on the path.
+//
+// Invariants: a code state is expanded once at each node that it can be at, and equal keys mean
+// equal states. States with private fields have no such key, so several states that serialize alike
+// are expanded, with a warning.
 
 // Not a named import, which would keep the pure driver from being bundled for a browser.
 import * as crypto from 'node:crypto';
@@ -23,7 +27,9 @@ export type { Failure, FailureKind } from '../failure.ts';
 
 const defaultPairsMax = 5_000_000;
 const progressEvery = 4096;
-/** Limits on extra expansions of look-alike states with private fields: per key, and in total. */
+/**
+ * Limits on extra expansions of states with private fields and equal keys: per key, and in total.
+ */
 const alikeMax = 7;
 const alikeInAllMax = 10_000;
 const privateWarning =
@@ -31,7 +37,7 @@ const privateWarning =
 
 interface Explored {
   readonly pairs: number;
-  /** Why not all were explored. */
+  /** The reason why exploration ended early, if it did. */
   readonly reason?: string | undefined;
   readonly warning?: string | undefined;
 }
@@ -40,10 +46,13 @@ class PairReplay<S> {
   private warning: string | undefined;
   private readonly expansion: Expansion<S>;
   private readonly seen = new Set<string>();
-  /** By the key of a state with private fields: how many more of that key were taken. */
+  /** For each key of a state with private fields, the number of extra states that were expanded. */
   private readonly alike = new Map<string, number>();
   private alikeInAll = 0;
-  /** Per pair: its node, its code state until it is expanded, and how it was reached. */
+  /**
+   * Parallel arrays, indexed by pair: the node, the code state (until it is expanded), and the
+   * parent and step by which the pair was reached.
+   */
   private readonly nodes: number[] = [];
   private readonly states: (S | undefined)[] = [];
   private readonly parents: number[] = [];
@@ -134,7 +143,7 @@ class PairReplay<S> {
   }
 }
 
-/** Serializes a state. The order of keys matters, so at worst a state counts twice. */
+/** Hashes a serialized state. Property order affects the hash, so at worst a state counts twice. */
 function contentKey(state: unknown): string {
   let bytes: Buffer;
   try {
@@ -149,7 +158,7 @@ function contentKey(state: unknown): string {
 
 const byPrototype = new WeakMap<object, boolean>();
 
-/** Whether a state has `#private` fields, which its serialized form does not show. */
+/** Whether a state has `#private` fields, which serialization omits. */
 function hasPrivateFields(state: unknown): boolean {
   const parts = new Set<object>();
   const add = (part: unknown): void => {
@@ -165,7 +174,7 @@ function hasPrivateFields(state: unknown): boolean {
   return false;
 }
 
-/** Only the source text of a class reveals them. */
+/** Whether a class or one of its ancestors has private fields. Only its source text shows them. */
 function keepsPrivate(prototype: object | null): boolean {
   if (prototype === null || prototype === Object.prototype || prototype === Array.prototype)
     return false;
@@ -184,7 +193,7 @@ export interface ReplayResult {
   /** `unknown`: a limit was reached before any failure was found, or blocked code was stopped. */
   readonly verdict: 'ok' | 'violation' | 'unknown';
   readonly reason?: string;
-  /** A limitation of the verdict. */
+  /** A warning about what the verdict does not cover. */
   readonly warning?: string;
   readonly binding: string;
   /** Number of distinct edges in the graph. */
@@ -223,7 +232,7 @@ function explore<S>(subject: Subject<S>): Explored {
   const explored = byPairs ? new PairReplay(subject).run() : replayNodes(subject);
   if (subject.isLate)
     return { ...explored, reason: `the time limit of ${options.timeoutMs! / 1000} s was exceeded` };
-  // One shard may have no edge: `mergeResults` checks the whole run.
+  // A single shard may replay no edge, so the caller checks the merged results instead.
   const needsEdge = options.shard === undefined && options.mayStandStill !== true;
   if (needsEdge && coverage.replayed === 0 && log.total === 0 && explored.reason === undefined)
     noteEmpty(subject, onlyIgnored);
@@ -248,7 +257,7 @@ function noteEmpty<S>({ log }: Subject<S>, why: string): void {
   log.add('empty', undefined, () => emptyFailure(why));
 }
 
-/** All nodes in breadth-first order, so that the first failure has a shortest path. */
+/** Returns all nodes in breadth-first order, so that the first failure has a shortest path. */
 function nearestFirst(graph: StateGraph): Int32Array {
   const { order, depth } = pathTree(graph);
   if (order.length === graph.nodeCount) return order;

@@ -1,6 +1,6 @@
 /**
- * Code states that cannot be changed by the actions that get them: an action that writes to its
- * input throws at once, instead of corrupting the states after it.
+ * Deep-freezes code states. An action that writes to its input then throws at once, instead of
+ * corrupting later states.
  */
 
 class SealError extends Error {
@@ -20,20 +20,20 @@ function closeCollection(collection: object): void {
     Object.defineProperty(collection, name, property);
 }
 
-/** Of objects that were met frozen: whether all below them is. States share most of their parts. */
+/** Caches whether each frozen object is deeply frozen. States share most of their parts. */
 const lookedInto = new WeakMap<object, boolean>();
 
 /**
- * Freezes `state` all the way down, in place, also below what is frozen already; private fields of
- * classes are out of reach. Returns false where something cannot be frozen (typed arrays, dates): the
- * caller then compares with a second copy.
+ * Deep-freezes `state` in place, including the contents of objects that are already frozen. Private
+ * fields of classes are out of reach. Returns false if some part cannot be frozen, such as a typed
+ * array or a date. The caller must then detect mutation by comparing with a copy.
  */
 export function seal(state: unknown, depth = 0): boolean {
   if (typeof state !== 'object' || state === null) return true;
   if (!Object.isFrozen(state)) return sealParts(state, depth);
   const known = lookedInto.get(state);
   if (known !== undefined) return known;
-  // A cycle ends here.
+  // Set the entry before descending, so that a cycle terminates.
   lookedInto.set(state, true);
   const whole = sealParts(state, depth);
   if (!whole) lookedInto.set(state, false);
@@ -42,7 +42,7 @@ export function seal(state: unknown, depth = 0): boolean {
 
 function sealParts(state: object, depth: number): boolean {
   if (depth > 500) return false;
-  // Matching writes to it, and changes nothing that counts.
+  // A RegExp must stay writable: matching updates its `lastIndex`, which is harmless.
   if (state instanceof RegExp) return true;
   if (ArrayBuffer.isView(state) || state instanceof ArrayBuffer || state instanceof Date)
     return false;
@@ -60,7 +60,7 @@ function sealParts(state: object, depth: number): boolean {
 function sealCollection(state: Set<unknown> | Map<unknown, unknown>, depth: number): boolean {
   if (Object.isExtensible(state)) closeCollection(state);
   Object.freeze(state);
-  // One that the code froze itself takes no refusing methods, and can still be written to.
+  // If the code froze the collection itself, its methods cannot be replaced, so it stays mutable.
   let whole = state.clear !== (state instanceof Set ? Set : Map).prototype.clear;
   for (const element of state.values()) whole = seal(element, depth + 1) && whole;
   if (state instanceof Map) for (const key of state.keys()) whole = seal(key, depth + 1) && whole;
@@ -70,7 +70,7 @@ function sealCollection(state: Set<unknown> | Map<unknown, unknown>, depth: numb
 const engineTexts =
   /read only property|object is not extensible|Cannot delete property|Cannot redefine property|which has only a getter/;
 
-/** `mutated` if the error says that an action tried to write to its sealed input state. */
+/** Returns `mutated` if the error shows that an action tried to write to its sealed input state. */
 export function thrownKind(error: unknown): 'mutated' | 'threw' {
   const isWrite =
     error instanceof SealError ||

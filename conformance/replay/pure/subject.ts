@@ -1,6 +1,7 @@
 /**
- * A binding held to a graph: what the two ways of replay (node by node, and by pairs) share.
- * Made only where binding and graph fit together; else a BindingError says what does not.
+ * A pure binding together with the graph that it is checked against. This is the state that both
+ * kinds of graph replay share, node by node and by pairs. The constructor throws a BindingError if
+ * the binding does not fit the graph.
  */
 import type { StateGraph } from '../../graph/graph.ts';
 import {
@@ -29,7 +30,7 @@ export interface ReplayOptions {
   readonly boundedLeaves: boolean;
   /** Maximum number of failures to report in full; the rest are only counted. Default: 10. */
   readonly maxFailures?: number;
-  /** Ends the replay after that many failures: one is enough to kill a mutant. */
+  /** Stops the replay after this many failures. One is enough to kill a mutant. */
   readonly stopAfter?: number;
   /** Called periodically with the number of nodes (or pairs) processed and discovered. */
   readonly onProgress?: (done: number, total: number) => void;
@@ -41,14 +42,14 @@ export interface ReplayOptions {
   readonly shard?: { readonly index: number; readonly count: number };
   /** Accepts a graph without edges, and checks that the code takes no step either. */
   readonly mayStandStill?: boolean;
-  /** How many pairs are explored before the verdict is unknown. Default 5,000,000. */
+  /** Maximum number of pairs to explore before the verdict is unknown. Default: 5,000,000. */
   readonly pairsMax?: number;
   /** Ends the run after this many milliseconds, even if the code blocks. Default: no limit. */
   readonly timeoutMs?: number;
 }
 
 type Where = Partial<FailureReport>;
-/** A report's place, computed only where the report is kept. */
+/** The location of a failure. It is computed only for failures that are reported in full. */
 export type Place = () => Where;
 
 export class Subject<S> {
@@ -57,10 +58,10 @@ export class Subject<S> {
   log: FailureLog;
   readonly where: FailureLocator;
   readonly width: number;
-  /** By label: 1 where the binding ignores its action. */
+  /** 1 for each label whose action the binding ignores. */
   readonly ignored: Uint8Array;
   leaves = 0;
-  /** The time limit has ended the replay. */
+  /** Whether the time limit has ended the replay. */
   isLate = false;
   readonly #begun = performance.now();
 
@@ -101,7 +102,10 @@ export class Subject<S> {
     return this.reader.equal(row, this.graph.states, node * this.width);
   }
 
-  /** Compares the initial states in both directions, and gives the code's with their nodes. */
+  /**
+   * Compares the initial states of code and model in both directions. Returns each of the code's
+   * initial states with every node that it matches.
+   */
   compareInitial(): { state: S; node: number }[] {
     const matched: { state: S; node: number }[] = [];
     const offered: Int32Array[] = [];
@@ -120,7 +124,10 @@ export class Subject<S> {
     return matched;
   }
 
-  /** Reads a state's view into `row`, as the source state at node `base`; false after a failure. */
+  /**
+   * Reads a state's view into `row`. With `base`, the view also becomes the reader's base for that
+   * node. If the view throws or is invalid, logs a failure and returns false.
+   */
   readRow(state: S, row: Int32Array, place: Place, base = -1): boolean {
     let view: CodeView;
     try {
@@ -164,7 +171,9 @@ export class Subject<S> {
     }));
   }
 
-  /** A view that does not fit the spec is refused here, by a BindingError. */
+  /**
+   * Returns the code's initial states. Throws a BindingError if their view does not fit the spec.
+   */
   initialStates(): readonly S[] {
     const { binding, options } = this;
     let states: readonly S[];

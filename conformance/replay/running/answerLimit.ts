@@ -1,11 +1,12 @@
 /**
- * The time limit of a call. A call that never answers is rejected with `NoAnswer`, and a late answer
- * is ignored.
+ * Enforces the time limit on calls to running code. A call that does not settle in time is rejected
+ * with `NoAnswer`, and its late result is ignored.
  *
- * One timer counts ticks for all open calls. A timer per call would cost more than the call, and a
- * process that was descheduled sees few ticks, so its code is not blamed.
+ * A single timer counts ticks for all pending calls. A timer per call would cost more than the call
+ * itself. Counting ticks also means that a descheduled process sees few of them, so its code is not
+ * blamed for the delay.
  */
-// Not the globals, which a subject may replace with fake timers.
+// Not the globals, which the code under test may replace with fake timers.
 import { clearInterval, setInterval } from 'node:timers';
 import type { During } from '../actionInvoker.ts';
 
@@ -14,7 +15,7 @@ export type Awaitable<T> = T | PromiseLike<T>;
 export const defaultStepMs = 5_000;
 const ticksALimit = 10;
 
-/** A subject gave no answer in time. */
+/** A call to the code under test timed out. */
 export class NoAnswer extends Error {
   readonly during: During;
 
@@ -25,7 +26,7 @@ export class NoAnswer extends Error {
   }
 }
 
-/** The run was ended while a subject was being waited for. */
+/** The run ended while a call to the code under test was pending. */
 export class RunEnded extends Error {
   override readonly name = 'RunEnded';
 }
@@ -48,7 +49,9 @@ export class AnswerLimit {
     private readonly signal?: AbortSignal,
   ) {}
 
-  /** The answer, at once where it is no promise; rejects by NoAnswer where none comes in time. */
+  /**
+   * Applies the time limit to a call's result. A result that is not a promise is returned as is.
+   */
   within<T>(during: During, answer: Awaitable<T>): Awaitable<T> {
     if (!isPromise(answer)) return answer;
     if ((this.ended || this.signal?.aborted === true) && during !== 'stop') return refuse(answer);
@@ -69,7 +72,7 @@ export class AnswerLimit {
     });
   }
 
-  /** Gives up all waiting, now and later: the run is over. Subjects still get their time to stop. */
+  /** Rejects all pending and future calls, except those to `stop`, which keep their time limit. */
   readonly end = (): void => {
     this.ended = true;
     for (const entry of this.waiting) {
@@ -80,7 +83,7 @@ export class AnswerLimit {
     if (this.waiting.size === 0) this.rest();
   };
 
-  /** False if the answer came too late. */
+  /** Removes a call that has settled. Returns false if it was already rejected. */
   private answered(entry: Waiting): boolean {
     const wasWaiting = this.waiting.delete(entry);
     // The next tick may be days away, and must not keep the process alive.

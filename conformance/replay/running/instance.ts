@@ -1,8 +1,9 @@
 /**
- * Instances of running code, from `start` to `stop`.
+ * Manages instances of running code, from `start` to `stop`.
  *
- * Invariants: every call has a time limit, and an instance that was started is stopped once, even if
- * its start answered too late.
+ * Invariants:
+ * - Every call has a time limit.
+ * - An instance that was started is stopped exactly once, even if its `start` timed out.
  */
 import { BindingError } from '../../binding/binding.ts';
 import type { ActionArguments, CodeView, ModelState } from '../../binding/binding.ts';
@@ -34,7 +35,7 @@ export interface Call<S> {
   readonly choices?: RunningChoices<S>;
 }
 
-/** Identifies a choice on another instance: by its value, or by position if it is no TLA+ value. */
+/** Identifies a choice across instances: by its value, or by position if it is not a TLA+ value. */
 export function choiceKey(values: ValueTable, choice: unknown, position: number): string {
   if (choice === undefined) return '';
   try {
@@ -48,7 +49,7 @@ function refuse(): never {
   throw new Error('the runtime needs `deterministic: true` in the binding');
 }
 
-/** What `start` receives if the binding is not deterministic. */
+/** The runtime that `start` receives if the binding is not deterministic. */
 const noRuntime: Runtime = {
   advance: refuse,
   nextTimer: refuse,
@@ -60,7 +61,7 @@ const noRuntime: Runtime = {
 /** Loaded on first use, since most bindings do not need it. */
 let runtimeModule: Promise<{ SubjectRuntime: typeof SubjectRuntime }> | undefined;
 
-/** What all instances of one run share. */
+/** Starts the instances of one run, which share its time limit and its cache of calls. */
 export class Instances<S> {
   readonly limit: AnswerLimit;
   readonly #calls = new Map<EdgeLabel, Call<S>>();
@@ -86,14 +87,14 @@ export class Instances<S> {
     } catch (error) {
       runtime?.close();
       const isLate = error instanceof NoAnswer || error instanceof RunEnded;
-      // The instance may still come up, and must not run on.
+      // The instance may still come up later, and must then be stopped.
       if (isLate && isPromise(starting))
         starting.then((subject) => binding.stop?.(subject)).then(undefined, () => undefined);
       throw asThrown('start', error);
     }
   }
 
-  /** A label always gives the same object. */
+  /** Returns the call for a label. Calls are cached, so a label always yields the same object. */
   call(label: EdgeLabel): Call<S> {
     let call = this.#calls.get(label);
     if (call === undefined) this.#calls.set(label, (call = this.#bind(label)));
@@ -135,7 +136,7 @@ export class Instance<S> {
     const observe = (): Awaitable<CodeView> =>
       this.ask('observe', () => this.shared.binding.observe(this.subject));
     const { runtime } = this;
-    // Work that the last action left behind still belongs to that action.
+    // Let background work finish first, and attribute any error or timeout to the last action.
     return runtime === undefined
       ? observe()
       : Promise.resolve(this.limited('action', () => runtime.settle())).then(observe);
@@ -158,7 +159,7 @@ export class Instance<S> {
     return isPromise(answer) ? answer.then(resultOf) : resultOf(answer);
   }
 
-  /** The same without waiting for the result. */
+  /** Like `perform`, but returns without waiting for the result. */
   begin(call: Call<S>, choice: unknown): OpenCall {
     const open: Omit<OpenCall, 'ended'> = { immediate: true };
     const action: Call<S>['action'] = (...args) => {

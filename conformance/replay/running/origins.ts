@@ -1,5 +1,5 @@
 /**
- * Links an error that nothing awaits to the subject whose work raised it. Asynchronous context slows
+ * Attributes an uncaught error to the instance whose work raised it. Asynchronous context slows
  * every promise down, so it is enabled only while such an error is being located.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
@@ -9,10 +9,10 @@ import type { Failure } from '../failure.ts';
 import type { Rejection } from '../compare.ts';
 import type { Session } from './session.ts';
 
-/** One path, with the last subject that was started for it. */
+/** The run of one path, with the session of the last instance that was started for it. */
 export interface Origin {
   session?: Session<unknown>;
-  /** Builds the failure if the session's steps do not tell the whole story. */
+  /** Builds the failure when the session's steps alone do not describe it, as in an overlap. */
   describe?: (rejection: Rejection) => Failure;
   endedAt?: number;
   onEnded?: () => void;

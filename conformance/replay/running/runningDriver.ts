@@ -1,7 +1,7 @@
-// The driver of stateful or asynchronous code. Its state cannot be set, so each path gets a new instance, which is
-// observed after every step.
-// If an action has choices, the one that follows the path is found by trial: an instance that took another legal step
-// is stopped, and a new one is brought to the same state.
+// The driver for stateful or asynchronous code. Its state cannot be set, so each path gets a new
+// instance, which is observed after every step. If an action has choices, the driver finds the one
+// that follows the path by trial: it stops an instance that took another legal step, and brings a
+// new one to the same state.
 
 import { BindingError, checkBinding } from '../../binding/binding.ts';
 import { checkSubjects } from '../../binding/fields.ts';
@@ -34,14 +34,18 @@ interface Attempt<S> {
 type Progress = 'on-path' | 'restart' | 'diverged';
 
 class PathRun<S> {
-  /** Per step: how often each attempt led elsewhere, and the states that it led to. */
+  /**
+   * For each step: how often each attempt left the path, and the states that it reached instead.
+   */
   private readonly tried = new Map<number, Map<string, number>>();
-  private readonly rows = new Map<number, Int32Array[]>();
-  /** Choices of the probe that were taken, and allowed. */
+  private readonly deviatingRows = new Map<number, Int32Array[]>();
+  /** The keys of the probe's choices that the code has already taken with an allowed result. */
   private readonly probed = new Set<string>();
-  /** The step before which the code is observed after every single refusal. */
+  /**
+   * The step before which the code is observed after each refusal, to find one that changes state.
+   */
   private careful = -1;
-  /** For a remote instance: by position, as far as announced, whether disabled actions are offered. */
+  /** For a remote instance: whether the disabled actions are called, for each announced step. */
   private announced: boolean[] = [];
   private readonly announcedNodes = new Set<number>();
 
@@ -86,7 +90,10 @@ class PathRun<S> {
     return 'on-path';
   }
 
-  /** Also decides where disabled actions are offered, so that the announcement is exact. */
+  /**
+   * Announces the upcoming steps to a remote instance. This also fixes the steps at which the
+   * disabled actions are called, so that the announcement is exact.
+   */
   private announce(session: Session<S>, from: Nodes): void {
     const { driver, announced, announcedNodes } = this;
     const isNew = (node: number): boolean =>
@@ -148,7 +155,7 @@ class PathRun<S> {
     const repeats = calls.length > 1 || session.mayDecline ? 1 : 2;
     const tried = this.tried.get(at) ?? new Map<string, number>();
     this.tried.set(at, tried);
-    for (const attempt of await this.attempts(session, edge, calls)) {
+    for (const attempt of await this.listAttempts(session, edge, calls)) {
       const { call, choice, key } = attempt;
       if ((tried.get(key) ?? 0) >= repeats) continue;
       const answer = session.perform(call, choice);
@@ -162,7 +169,7 @@ class PathRun<S> {
     }
     if (await session.stutters(edge)) return 'on-path';
     if (!session.mayDecline && this.isRequired(session.nodes, edge)) {
-      const missing = missingEdge(driver.graph, edge, this.rows.get(at));
+      const missing = missingEdge(driver.graph, edge, this.deviatingRows.get(at));
       throw new Rejected({ ...missing, refused: [...refused] });
     }
     if (session.mayDecline && refused.size > 0) await session.checkRefusal(calls[0]!.label);
@@ -186,12 +193,12 @@ class PathRun<S> {
     }
     if (driver.whole && edges.length === 0) session.forbid(call.label, choice, true);
     if (edges.length === 1) driver.coverage.cover(edges[0]!);
-    const rows = this.rows.get(at) ?? [];
-    if (rows.length < rowsMax) this.rows.set(at, [...rows, shown.slice()]);
+    const rows = this.deviatingRows.get(at) ?? [];
+    if (rows.length < rowsMax) this.deviatingRows.set(at, [...rows, shown.slice()]);
     return false;
   }
 
-  /** Whether the model has this step, as far as the code can see, whatever the hidden variables are. */
+  /** Whether the model has a step with this label and view, whatever the hidden variables are. */
   private isRequired(nodes: Nodes, edge: number): boolean {
     const { driver } = this;
     const { edgeLabel, edgeTarget } = driver.graph;
@@ -202,8 +209,8 @@ class PathRun<S> {
     );
   }
 
-  /** The calls and choices that may be this step. One that took it before comes first. */
-  private async attempts(
+  /** The calls and choices that may take this edge. An attempt that took it before comes first. */
+  private async listAttempts(
     session: Session<S>,
     edge: number,
     calls: readonly Call<S>[],
@@ -231,11 +238,11 @@ export class RunningDriver<S> implements Driver {
   readonly reader: RowReader;
   readonly where: FailureLocator;
   readonly width: number;
-  /** The graph has everything that the model allows; false for a trace. */
+  /** Whether the graph has every step that the model allows. False for the graph of a trace. */
   readonly whole: boolean;
-  /** By node: whether its disabled actions were offered. */
+  /** 1 for each node whose disabled actions have been called. */
   readonly offered: Uint8Array;
-  /** By edge: the key of the choice that took it before. */
+  /** For each edge, the key of the choice that last took it. */
   readonly choices = new Map<number, string>();
 
   /** A driver for one trace shares the instances of its `parent`. */
@@ -323,7 +330,7 @@ export class RunningDriver<S> implements Driver {
     return undefined;
   }
 
-  /** The labels that may be called at all of these nodes, enabled or not. */
+  /** The labels that may be called at all of these nodes, whether or not they are enabled. */
   offerable(_nodes: Nodes): Iterable<number> {
     return this.graph.labels.keys();
   }
@@ -345,7 +352,7 @@ export class RunningDriver<S> implements Driver {
     return disabled;
   }
 
-  /** Actions that share a function are outcomes of one call, which one enabled outcome permits. */
+  /** Actions that share a function are outcomes of one call, which is legal if any is enabled. */
   private hasEnabledOutcome({ action, label }: Call<S>, enabled: readonly number[]): boolean {
     return enabled.some((number) => {
       const other = this.call(number);
@@ -354,7 +361,7 @@ export class RunningDriver<S> implements Driver {
     });
   }
 
-  /** The call with the same arguments that this one turned out to be. */
+  /** Returns the call of `action`, the reported outcome, with the same arguments as `call`. */
   outcome(call: Call<S>, action: string): Call<S> {
     const label = this.graph.labels.find(
       (each) => each.action === action && this.sameArguments(each, call.label),
@@ -375,7 +382,7 @@ export class RunningDriver<S> implements Driver {
     return args.length === other.args.length && args.every(isSame);
   }
 
-  /** The calls that may be the step of an edge: one, unless a trace omits part of its label. */
+  /** The calls that may take an edge. There is only one unless a trace omits part of its label. */
   candidates(edge: number): readonly Call<S>[] {
     const given = this.graph.labels[this.graph.edgeLabel[edge]!]!;
     const { parameterNames, labels = [] } = this.options;

@@ -1,6 +1,6 @@
 /**
- * One instance of running code on its way through a graph. It is asked for steps, observed after each
- * one, and checked against the nodes at which the model can be.
+ * Drives one instance of running code through a state graph. A session requests steps, observes the
+ * code after each one, and tracks the set of nodes at which the model can be.
  */
 import { checkView, type CodeView } from '../../binding/binding.ts';
 import { type EdgeLabel, edgeSource, stateOf } from '../../graph/graph.ts';
@@ -22,7 +22,9 @@ import type { RunningDriver } from './runningDriver.ts';
 
 type Asked = Pick<Rejection, 'label' | 'choice'>;
 
-/** Converts an exception or a timeout of the code. Rethrows any other error. */
+/**
+ * Converts an exception or a timeout of the code under test to a rejection. Rethrows other errors.
+ */
 export function rejectionOf(error: unknown, asked: Asked = {}): Rejection {
   if (error instanceof Rejected) return error.rejection;
   if (error instanceof NoAnswer)
@@ -33,15 +35,17 @@ export function rejectionOf(error: unknown, asked: Asked = {}): Rejection {
 }
 
 export class Session<S> implements Execution {
-  /** Per step: the edges that it can have been, and its choice. */
+  /** For each step taken: the edges that are consistent with it, and its choice. */
   readonly steps: { readonly edges: readonly number[]; readonly choice: unknown }[] = [];
   readonly events: HistoryEvent[] = [];
   /** The state after the last step. Hidden columns stay -1. */
   readonly row: Int32Array;
   nodes: Nodes = [];
-  /** The latest call since the last step. */
+  /** The most recent call since the last step, for failure reports. */
   asked: Asked | undefined;
-  /** What the last call was: another action than the requested one, if it has several outcomes. */
+  /**
+   * The call that the code last performed. With several outcomes, it may not be the requested one.
+   */
   done: Call<S> | undefined;
   /** The latest observation. */
   private readonly shown: Int32Array;
@@ -78,7 +82,7 @@ export class Session<S> implements Execution {
     if (session === undefined || nodes[0] === undefined)
       return withText(reportOf(where, { place: {}, nodes, row }, rejection));
     const { enabled: _, failing, ...path } = where.of(nodes[0], session.pathTo(nodes[0]));
-    // The graph of one trace neither says what is enabled nor lets the case be run again.
+    // The graph of a single trace cannot list the enabled actions, or rerun the failing case.
     const ofGraph = whole && { enabled: where.enabled(nodes), ...(failing && { failing }) };
     const place = { step: session.steps.length + 1, ...path, ...ofGraph };
     return withText(reportOf(where, { place, nodes, row }, rejection));
@@ -99,7 +103,7 @@ export class Session<S> implements Execution {
     if (this.nodes.length === 0) this.rejectInitial(extraInitialState);
   }
 
-  /** Returns false if refining code has started in another initial state than the requested one. */
+  /** Returns false if refining code started in an initial state other than the requested one. */
   checkRequestedStart(): boolean {
     const isRequested = this.nodes.includes(this.first);
     if (isRequested || this.mayDecline) return isRequested;
@@ -111,8 +115,9 @@ export class Session<S> implements Execution {
   }
 
   /**
-   * Without `observesEach`, the code is observed only once after all refusals. The result is then
-   * false if one of them changed its state.
+   * Checks that the code refuses every disabled action. Without `observesEach`, the code is
+   * observed only once, after all refusals, and the result is false if any of them changed its
+   * state.
    */
   async checkDisabled(observesEach = true): Promise<boolean> {
     let hasAsked = false;
@@ -132,7 +137,7 @@ export class Session<S> implements Execution {
     return !hasAsked || this.isUnchanged();
   }
 
-  /** For the case that `checkDisabled` returned false and the call cannot be identified. */
+  /** Fails when `checkDisabled` returned false and the call at fault cannot be identified. */
   async rejectRefusals(): Promise<never> {
     const summary = 'the code refused every disabled action here, but its state changed';
     throw new Rejected({ kind: 'mutated', summary, rows: [(await this.look()).slice()] });
@@ -151,7 +156,7 @@ export class Session<S> implements Execution {
     if (await this.stutters(edge)) return { edges: this.steps.at(-1)!.edges };
     const unable = this.nodes.filter((node) => edgesOf(driver, [node], label).length === 0);
     if (!this.mayDecline && unable.length === 0) {
-      // The report follows the path to the first node, which the edge must continue.
+      // The report follows the path to the first node, so the missing edge must start there.
       const own = edgesOf(driver, this.nodes.slice(0, 1), label);
       const missing = missingEdge(driver.graph, own.includes(edge) ? edge : own[0]!);
       throw new Rejected({ ...missing, refused: [callText(driver.graph, call.label)] });
@@ -198,7 +203,7 @@ export class Session<S> implements Execution {
     return new Map(choices.map((each, i) => [choiceKey(graph.values, each, i), each]));
   }
 
-  /** Makes one call, and returns the edges that it can have been, or undefined if it was refused. */
+  /** Makes one call. Returns the edges that match its result, or undefined if it was refused. */
   async attempt(call: Call<S>, choice: unknown): Promise<number[] | undefined> {
     if (!(await this.perform(call, choice))) return undefined;
     await this.look();
@@ -222,7 +227,10 @@ export class Session<S> implements Execution {
     return true;
   }
 
-  /** Returns whether the code took a step, which is then `done`. Does not observe. */
+  /**
+   * Makes one call without observing the code. Returns whether the code took a step, and records
+   * which call it performed.
+   */
   perform(call: Call<S>, choice: unknown): Awaitable<boolean> {
     this.asked = { label: call.label, choice };
     const answer = this.instance.perform(call, choice);
@@ -236,7 +244,7 @@ export class Session<S> implements Execution {
     return answer !== false;
   }
 
-  /** Observes the code. The next observation overwrites the array. */
+  /** Observes the code. The next observation overwrites the returned array. */
   async look(): Promise<Int32Array> {
     const observed = this.instance.observe();
     return this.read(isPromise(observed) ? await observed : observed);
@@ -296,7 +304,10 @@ export class Session<S> implements Execution {
     this.asked = undefined;
   }
 
-  /** Rejects the latest observation. `allowed` replaces the successors that a trace lacks. */
+  /**
+   * Rejects the latest observation as forbidden. A trace lacks the model's other successors, so the
+   * caller can supply them in `allowed`.
+   */
   forbid(
     label: EdgeLabel,
     choice: unknown,

@@ -1,4 +1,7 @@
-/** Traces and graphs as plain data, for another thread. Each value is written once. */
+/**
+ * Packs traces and graphs as plain data that another thread can receive. Each distinct value is
+ * stored once.
+ */
 import type { ModelStep } from '../../binding/harness.ts';
 import type { EdgeLabel, StateGraph } from '../../graph/graph.ts';
 import { ByteColumn, joinColumns, splitColumns } from '../../graph/saved/byteColumn.ts';
@@ -22,7 +25,7 @@ export interface PackedTraces {
 
 type PackedLabel = Omit<ModelStep<string>, 'state'>;
 
-/** All traces have the values of `values`. */
+/** All traces must use the value table `values`. */
 export function packTraces(
   values: ValueTable,
   traces: readonly Trace[],
@@ -43,7 +46,9 @@ export function packTraces(
   return { variables: o.variables, texts, traces: packed, labels: o.labels.map((l) => pack(l)!) };
 }
 
-/** Names all that the traces say, so whatever made them is known by what it made. */
+/**
+ * A cache key that hashes the traces' entire content, so it does not depend on how they were made.
+ */
 export function keyOf({ variables, texts, traces, labels }: PackedTraces): string {
   const said = { variables, texts, labels, steps: traces.map((trace) => trace.labels) };
   const states = traces.map((trace) => new Uint8Array(trace.states.slice().buffer));
@@ -85,10 +90,10 @@ export function unpackTraces({ variables, texts, traces, labels }: PackedTraces)
   };
 }
 
-/** What the saved trace of a forbidden step calls at its end. */
+/** The call that a saved trace makes after its last step, to reproduce a forbidden step. */
 export interface PackedProbe {
   readonly label: PackedLabel;
-  /** States as TLA+ text by variable. */
+  /** The states that the call may lead to, as TLA+ text for each variable. */
   readonly allowed: readonly Readonly<Record<string, string>>[];
 }
 
@@ -109,7 +114,7 @@ export interface PackedGraph extends Omit<StateGraph, 'values' | 'labels' | 'sta
   readonly actions: readonly string[];
 }
 
-/** Unlike `encodeGraph`, this compresses nothing, which would cost as much as a quick replay. */
+/** Unlike `encodeGraph`, this does not compress, which would cost as much as a quick replay. */
 export function packGraph({ values, labels, states, ...rest }: StateGraph): PackedGraph {
   const column = new ByteColumn();
   const writer = new ValueWriter(values, column);

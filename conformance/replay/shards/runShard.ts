@@ -1,4 +1,7 @@
-/** One shard of a replay, from plain data to plain data: runs its strategies and shrinks what fails. */
+/**
+ * Runs one shard of a replay: executes its strategies and shrinks the failures. The job and the
+ * result are both plain data.
+ */
 
 import { setMaxListeners } from 'node:events';
 import { performance } from 'node:perf_hooks';
@@ -19,18 +22,19 @@ import { runStrategies, type ReplayContext, type Strategy } from '../strategies.
 import { unpackProbe, unpackTraces } from './packedTraces.ts';
 import { shardOf, type ShardFailure, type ShardJob, type ShardResult } from './shard.ts';
 
-// Uncaught exceptions and unhandled rejections of the code under test. They arrive outside any call, so the replay is
-// repeated with each subject tracked to find the steps that lead to them.
+// The number of distinct uncaught exceptions and unhandled rejections that are reported. They
+// arrive outside any call, so to find the steps that lead to them, the replay is repeated with
+// every instance tracked.
 
 const reportedMax = 3;
 /** How long to wait for an error that a timer raises after its path has ended. */
 const lingerMsMax = 2_000;
 
 interface Located {
-  /** To be called after the path has ended, so that it includes the step that was under way. */
+  /** Call this only after the path has ended, so that it includes the step that was in progress. */
   readonly failure: () => Failure;
   readonly origin: Origin;
-  /** From the end of its path to the error. */
+  /** The time from the end of the path to the error. */
   readonly delayMs: number;
 }
 
@@ -62,9 +66,9 @@ export class UncaughtErrors {
     this.onLocated?.(message, { failure, origin, delayMs: Math.max(0, delayMs) });
   };
 
-  /** Failures with the steps that lead to each error seen so far, where it can be reproduced. */
+  /** Repeats the replay, and returns a failure with a path for each error that recurs. */
   async locate({ rerun, shrink, signal }: Locating): Promise<ShardFailure[]> {
-    // Rejections are reported only once the microtask queue is empty.
+    // Node reports unhandled rejections only once the microtask queue is empty.
     await setImmediate();
     if (this.errors.size === 0 || signal.aborted) return [];
     return withOrigins(async () => {
@@ -126,7 +130,7 @@ function rejectionOf(thrown: unknown): Pick<Required<Failure>, 'kind' | 'summary
   return { kind: 'threw', summary, error };
 }
 
-/** One strategy of a replay that the caller runs piece by piece, in its own thread. */
+/** A single strategy of a replay, for a caller that runs the replay in parts in its own thread. */
 export interface ReplayPart
   extends Pick<ReplayContext, 'paths' | 'coverage'>, Pick<RunnerOptions, 'offered' | 'onPath'> {
   readonly strategy: Strategy;
@@ -149,7 +153,7 @@ export async function runShard(
 ): Promise<ShardResult> {
   const begun = performance.now();
   const { signal, part, uncaught } = tools;
-  // Every path under way listens for the end of the run.
+  // Every path in progress listens for the end of the run.
   setMaxListeners(0, signal);
   const context = contextOf(job, binding, tools);
   const run = async (until: AbortSignal): Promise<ShardResult> =>

@@ -13,14 +13,14 @@ import type { PackedProbe, PackedTraces } from './packedTraces.ts';
 export type ReplayMode = 'edges' | 'tours' | 'simulation' | 'walk' | 'overlap' | 'trace' | 'guided';
 
 export interface Shard {
-  /** From 0. */
+  /** Zero-based. */
   readonly index: number;
   readonly count: number;
 }
 
 export const wholeRun: Shard = { index: 0, count: 1 };
 
-/** Every `count`th element. */
+/** Yields this shard's part of a sequence: every `count`th element, starting at `index`. */
 export function* shardOf<T>(all: Iterable<T>, { index, count }: Shard): Generator<T, void, void> {
   let number = 0;
   for (const one of all) if (number++ % count === index) yield one;
@@ -28,32 +28,39 @@ export function* shardOf<T>(all: Iterable<T>, { index, count }: Shard): Generato
 
 export interface ReplaySettings {
   readonly mode: ReplayMode;
-  /** Runs the default strategies for the kind of binding, instead of the one of `mode`. */
+  /** Runs the default strategies for this kind of binding, instead of the strategy of `mode`. */
   readonly allPhases?: boolean;
   readonly coverage: TourCoverage;
-  /** How many consecutive edges path coverage covers. */
+  /** The number of consecutive edges in each sequence that path coverage must cover. */
   readonly inRow: number;
   readonly seed: number;
-  /** The steps of all walks together. */
+  /** The total number of steps of all walks. */
   readonly steps: number;
-  /** The longest walk. */
+  /** The maximum length of a walk. */
   readonly depth: number;
-  /** The longest that a random strategy may take, if the user has not fixed its number of steps. */
+  /** The time budget of a random strategy, if the user has not fixed its number of steps. */
   readonly budgetMs?: number;
-  /** Also calls the actions of running code that the model disables. */
+  /** Also calls the actions that the model disables, to check that running code refuses them. */
   readonly offers: boolean;
   readonly maxFailures: number;
   /** For mutants: stops at the first failure, and neither shrinks it nor runs negative controls. */
   readonly firstFailureOnly?: boolean;
   /** Accepts a graph without edges, on which pure code must take no step. */
   readonly mayStandStill?: boolean;
-  /** How many pairs of model and code states are explored before the verdict is unknown. */
+  /**
+   * The maximum number of pairs of model and code states to explore before the verdict is unknown.
+   */
   readonly pairsMax?: number;
-  /** Checks the client histories of tours or traces instead. The value names the model. */
+  /**
+   * Checks the client histories of tours or traces instead, against the history model of this name.
+   */
   readonly histories?: string;
 }
 
-/** Without a `mode`, the default strategies run, and without `steps` they have a time budget. */
+/**
+ * Fills in defaults. Without a `mode`, the default strategies run, and without `steps` they have a
+ * time budget.
+ */
 export function replaySettings(
   given: { readonly [K in keyof ReplaySettings]?: ReplaySettings[K] | undefined } = {},
 ): ReplaySettings {
@@ -74,7 +81,7 @@ export function replaySettings(
   };
 }
 
-/** What one strategy of a running binding's replay ran. */
+/** The numbers of paths and steps that one strategy ran on a running binding. */
 interface PhaseCount {
   readonly name: string;
   readonly paths: number;
@@ -82,7 +89,7 @@ interface PhaseCount {
 }
 
 export interface ShardJob {
-  /** The cache of transpiled modules. */
+  /** The cache directory for transpiled modules. */
   readonly transpiled?: string;
   readonly settings: ReplaySettings;
   readonly shard: Shard;
@@ -93,7 +100,7 @@ export interface ShardJob {
   readonly graph?: StateGraph | undefined;
   readonly traces?: PackedTraces | undefined;
   readonly guided?: GuidedModel | undefined;
-  /** By trace: what is called at its end. */
+  /** For each trace, the call to make after its last step, if any. */
   readonly probes?: readonly (PackedProbe | undefined)[] | undefined;
 }
 
@@ -101,10 +108,10 @@ export interface ShardFailure {
   readonly failure: Failure;
   /** A shrunk trace that fails on its own, as ITF text. Absent if there is none. */
   readonly trace?: string;
-  /** The steps of that trace, and of the path that failed first. */
+  /** The number of steps in that trace, and in the failing path before it was shrunk. */
   readonly steps?: number;
   readonly foundSteps?: number;
-  /** In a sum, the position of the result that it comes from. */
+  /** In a merged result, the index of the result that this failure comes from. */
   readonly source?: number;
 }
 
@@ -112,29 +119,30 @@ export interface ShardFailure {
 export interface ShardResult {
   readonly verdict: 'ok' | 'violation' | 'unknown';
   readonly reason?: string | undefined;
-  /** The verdict is unknown because of the time limit. */
+  /** Whether the verdict is unknown because of the time limit. */
   readonly timedOut?: boolean;
-  /** What the verdict does not cover. */
+  /** Warnings about what the verdict does not cover. */
   readonly warning?: string | readonly string[] | undefined;
   /** The strategy declined to check this code, and `warning` says why. */
   readonly skipped?: boolean;
-  /** By edge: 1 where the code took it. */
+  /** 1 for each edge that the code took. */
   readonly taken?: Uint8Array | undefined;
   /** The actions that the binding ignores. */
   readonly ignored?: readonly string[] | undefined;
-  /** Tours, walks or traces; for edges, states. */
+  /** The number of tours, walks or traces that were run. In `edges` mode, the number of states. */
   readonly paths: number;
   readonly steps: number;
   readonly diverged?: number;
-  /** Steps of traces that were not run: those of ignored actions, and all after them. */
+  /** The number of trace steps that were not run: those of ignored actions, and all later ones. */
   readonly dropped?: number;
   readonly guided?: GuidedCoverage | undefined;
   readonly phases?: readonly PhaseCount[] | undefined;
   readonly histories?: Histories | undefined;
   readonly failures: readonly ShardFailure[];
-  /** Includes the failures that were only counted. */
+  /** The number of failures, including those that were only counted. */
   readonly failureCount?: number;
   readonly counts?: readonly FailureCount[];
+  /** The negative controls: deliberately wrong cases that the check must reject. */
   readonly knownBad?: readonly NegativeControl[];
   readonly seconds?: number;
 }

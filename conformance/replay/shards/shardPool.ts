@@ -1,6 +1,7 @@
 /**
- * Runs shards so that they can always be stopped: in worker threads, which are terminated if the code
- * blocks them, or in this thread under a watchdog if the binding exists only here.
+ * Runs shards in such a way that they can always be stopped. They normally run in worker threads,
+ * which are terminated if the code blocks them. A binding that no worker can load runs in this
+ * thread, under a watchdog.
  */
 import { setMaxListeners } from 'node:events';
 import { loadAnyBinding } from '../../binding/loadBinding.ts';
@@ -32,17 +33,17 @@ export interface PoolOptions {
   /** The binding, if it is already loaded. */
   readonly binding?: CodeBinding | undefined;
   readonly signal: AbortSignal;
-  /** The shards are then asked to end, and stopped by force soon after. */
+  /** After this time the shards are asked to stop, and are terminated after a grace period. */
   readonly timeoutMs: number;
   /** The part of `timeoutMs` that has already been used. */
   readonly spentMs?: number;
   /** In a worker, applies `timeoutMs` to each call of the code instead of the whole run. */
   readonly limitsEachCall?: boolean;
-  /** Keeps the worker for later runs. Only for pure code, which leaves nothing running. */
+  /** Keeps the worker for later runs. Only safe for pure code, which leaves nothing running. */
   readonly reusesThread?: boolean;
-  /** The caller's thread is itself terminated at the limit, and needs no watchdog. */
+  /** The caller's thread is itself terminated at the time limit, so it needs no watchdog. */
   readonly isSupervised?: boolean;
-  /** The caller calls the `close` of its `binding`. */
+  /** Leaves it to the caller to close `binding`. */
   readonly keepsOpen?: boolean;
   readonly part?: ReplayPart;
   readonly onProgress?: (shard: number, done: number, total: number | undefined) => void;
@@ -75,7 +76,7 @@ class ShardRun {
   readonly #ending = new AbortController();
   readonly #end = (): void => this.#ending.abort();
   readonly #cells: readonly Int32Array[];
-  /** By shard that has not finished: the texts for its activity cell. */
+  /** For each unfinished shard, the activity descriptions that its shared cell indexes. */
   readonly #open: Map<number, readonly string[]>;
   #timer: NodeJS.Timeout | undefined;
 

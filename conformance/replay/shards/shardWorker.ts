@@ -1,6 +1,6 @@
 /**
- * The worker thread of a shard. An exception that nothing awaits is a failure of the code under test,
- * not the end of the run.
+ * The worker thread of a shard. An uncaught exception is reported as a failure of the code under
+ * test, and does not end the run.
  */
 import { setImmediate } from 'node:timers/promises';
 import { loadAnyBinding } from '../../binding/loadBinding.ts';
@@ -14,7 +14,7 @@ import { unpackGraph } from './packedTraces.ts';
 
 const reportEveryMs = 100;
 
-// Exiting would end the thread without saying which step did it.
+// A real exit would end the thread without revealing which step caused it.
 process.exit = (code): never => {
   throw new Error(`process.exit(${code ?? ''}) was called`);
 };
