@@ -1,17 +1,17 @@
-/** A behaviour as plain text: each step with its action, its arguments and what it changed. */
+/** Formats a behaviour as plain text: each step with its action, its arguments and its changes. */
 import type { ShownBehaviour, ShownChange, ShownStep } from './reportPage.ts';
 
 const valueMax = 160;
 const changesMax = 20;
 const stepsMax = 400;
 
-/** Lines without a final newline. */
+/** The text has no trailing newline. */
 export function behaviourText(shown: ShownBehaviour): string {
   const { title, reason, steps, repeat } = shown;
   const lines = reason.includes(title) ? [reason] : [`${title}: ${reason}`];
   const cut = steps.length > stepsMax ? steps.length - stepsMax : 0;
   for (const [index, step] of steps.entries()) {
-    // The end of a behaviour tells more than its middle.
+    // Omit the middle of a long behaviour, because its end is more informative.
     if (cut > 0 && index === 1) lines.push(`   … ${cut} steps omitted …`);
     if (index > 0 && index <= cut) continue;
     lines.push(...stepLines(step, index + 1));
@@ -32,7 +32,7 @@ function endOf({ lasso, back, steps }: ShownBehaviour): string | undefined {
     : `   and goes back to step ${lasso}${by}: steps ${lasso} to ${length} repeat for ever`;
 }
 
-/** `Accept(r = r1, b = 2)` */
+/** Formats a step's action and arguments, as in `Accept(r = r1, b = 2)`. */
 export function stepTitle({ action, args }: Pick<ShownStep, 'action' | 'args'>): string {
   if (action === undefined) return 'a step whose action is not known';
   if (args.length === 0) return action;

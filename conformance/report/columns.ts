@@ -1,6 +1,6 @@
-/** Text in columns, for pages that people read. */
+/** Formats numbers and aligned tables for text reports. */
 
-/** Thousands separated by commas, as TLC prints them. */
+/** Formats a number with commas between thousands, as TLC does. */
 export function grouped(value: number): string {
   return String(value).replace(/\B(?=(\d{3})+$)/g, ',');
 }
@@ -11,11 +11,11 @@ export function seconds(value: number): string {
 
 interface ColumnOptions {
   readonly indent?: string;
-  /** Columns that stand to the right, as numbers do. */
+  /** The indexes of the columns to align right, as for numbers. */
   readonly right?: readonly number[];
 }
 
-/** One line a row, each column as wide as its widest cell. */
+/** Returns one line per row, with each column as wide as its widest cell. */
 export function columns(
   rows: readonly (readonly string[])[],
   { indent = '  ', right = [] }: ColumnOptions = {},

@@ -1,4 +1,4 @@
-/** The results of `combinations` entries as text. An unfinished search is never called complete. */
+/** Formats the results of `combinations` entries. An unfinished search is never called complete. */
 import { columns, grouped } from './columns.ts';
 import type {
   CombinationsReport,
@@ -27,7 +27,7 @@ function generatedSummary(generated: readonly GeneratedModel[]): string {
   return `${grouped(generated.length)} generated: ${counts.join(', ')}`;
 }
 
-/** One line for one entry, or for all entries of a project. */
+/** A one-line summary of one entry, or of all entries of a project. */
 export function combinationsSummary(reports: readonly CombinationsReport[]): string {
   const uncovered = (kind: 'pairs' | 'triples'): string =>
     `${grouped(reports.reduce((sum, report) => sum + report[kind].uncovered, 0))} ${kind}`;
@@ -49,7 +49,7 @@ export const combinationsWarnings = ({ unchecked }: CombinationsReport): string[
     ? []
     : [`generated models do not check the liveness of ${unchecked.join(', ')}`];
 
-/** The uncovered pairs and triples, and each model that was searched. */
+/** Lists the uncovered pairs and triples, and each model that was searched. */
 export function combinationsDetails(report: CombinationsReport): string {
   const tuples = (title: string, coverage: TupleCoverage): string[] => {
     if (coverage.total === 0) return [];

@@ -1,12 +1,12 @@
 /**
- * A state graph as the report shows it: states and steps of small ones, of large ones the steps by
- * action and how many steps leave a state.
+ * Converts a state graph to the data that the HTML report shows. Every graph gets its edge counts
+ * by action and its distribution of out-degrees. A small graph also gets all its states and edges.
  */
 import { type EdgeLabel, type StateGraph, stateText } from '../graph/graph.ts';
 import { edgesByAction } from '../graph/graphSummary.ts';
 import type { DrawnGraph, GraphNode } from './reportPage.ts';
 
-/** Graphs beyond this are summarised, not drawn. */
+/** Graphs with more states or edges than this are summarised instead of drawn. */
 export const drawnStatesMax = 300;
 const drawnEdgesMax = 1_200;
 

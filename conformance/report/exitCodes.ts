@@ -1,4 +1,4 @@
-/** The exit codes of every verb. */
+/** The exit codes that all commands share. */
 export const exitCodes = {
   ok: 0,
   violation: 1,

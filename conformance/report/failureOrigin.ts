@@ -3,7 +3,7 @@ import type { SavedModel } from './schemas/scenario.ts';
 /** The model and code in which a failure was found. Paths are absolute. */
 export interface FailureOrigin extends SavedModel {
   readonly exec?: string | undefined;
-  /** Where the adapter runs, if not in the working directory. */
+  /** The directory in which the adapter runs, if it is not the working directory. */
   readonly execDirectory?: string | undefined;
 }
 

@@ -1,13 +1,15 @@
 /**
- * An outcome for GitHub Actions: workflow commands, which it shows beside the lines of a change,
- * and a page for the summary of the job. What must hold: no text of a spec, a history or an error
- * can end a command, begin another, or leave its place in the summary.
+ * Formats an outcome for GitHub Actions: as workflow commands, which GitHub shows as annotations on
+ * a change, and as Markdown for the job summary.
+ *
+ * Invariant: text from a spec, a history or an error can never end a workflow command, start
+ * another, or break out of its place in the summary.
  */
 import { existsSync } from 'node:fs';
 import { dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
 import type { Outcome, ReportCase } from './outcome.ts';
 
-/** One command a line; a case without a file is shown with the job. */
+/** Returns one workflow command per line. GitHub shows a case without a file on the job itself. */
 export function githubAnnotations(outcome: Outcome, workspace?: Workspace): string {
   const cases = outcome.cases.map((one) => {
     const { file } = one;
@@ -34,7 +36,7 @@ function warnings(one: ReportCase): string[] {
 const skippedMax = 10;
 const annotationMax = 4_000;
 const detailsMax = 20;
-/** The runner refuses a summary beyond 1 MiB, and shows nothing of it. */
+/** The runner discards the whole summary if it exceeds 1 MiB. */
 const detailsLengthMax = 20_000;
 
 function isFailure({ verdict }: ReportCase): boolean {
@@ -56,7 +58,9 @@ function placeAndTitle(one: ReportCase): string {
   return [...place, `title=${property(titleOf(one))}`].join(',');
 }
 
-/** Details mostly begin with the message, which is then not said twice. */
+/**
+ * Joins message and details. Details usually start with the message, which is then not repeated.
+ */
 function withDetails(message: string, details = ''): string {
   if (details.startsWith(message)) return details;
   return [message, details].filter((part) => part !== '').join('\n');
@@ -115,14 +119,15 @@ function failureLines(one: ReportCase): string[] {
   return ['', `#### ${title}`, '', plain(message), ...(text.length ? ['', ...text] : []), ...cut];
 }
 
-// A fence ends at a line of as many backticks: this one is longer than any within.
+// Wraps text in a code fence that is longer than any run of backticks in it, so it cannot end
+// early.
 function fenced(text: string): string[] {
   const runs = text.match(/`+/g) ?? [];
   const fence = '`'.repeat(runs.reduce((longest, run) => Math.max(longest, run.length + 1), 3));
   return [fence, text, fence];
 }
 
-// Each character that Markdown or HTML could read as its own stands as a reference.
+// Replaces each character that Markdown or HTML might interpret with a character reference.
 function plain(text: string): string {
   return text.replace(/[^\p{L}\p{N} .,;/()%='-]/gu, (c) =>
     /\s/.test(c) ? ' ' : `&#${c.codePointAt(0)};`,
@@ -130,7 +135,7 @@ function plain(text: string): string {
 }
 
 interface Workspace {
-  /** The folder that paths are relative to. */
+  /** The directory that paths are relative to. */
   readonly cwd: string;
   readonly environment: Readonly<Record<string, string | undefined>>;
 }

@@ -1,4 +1,6 @@
-/** What guided walks covered, in words. The text always says that they are a sample. */
+/**
+ * Formats the coverage of guided walks. The text always states that the walks are not exhaustive.
+ */
 import { columns, grouped } from './columns.ts';
 import type { GuidedCoverage } from './schemas/guidedCoverage.ts';
 
@@ -20,7 +22,7 @@ export function guidedSummary({ states, actions, guards }: GuidedCoverage): stri
 
 export function guidedLines(coverage: GuidedCoverage): string[] {
   const { actions, guards, depth, checked, unchecked, endedBy } = coverage;
-  // Walks end at their first failure, so their gaps mean nothing.
+  // Walks stop at the first failure, so gaps in their coverage would be meaningless.
   if (endedBy === 'failure') return [];
   const rows = actions.map(({ action, taken, ignored }) => [
     action,

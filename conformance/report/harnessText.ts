@@ -1,4 +1,6 @@
-/** The results of harnesses in words. They are shown apart from those of models and bindings. */
+/**
+ * Formats the results of harnesses, which are shown separately from those of models and bindings.
+ */
 import { columns, grouped } from './columns.ts';
 import type { HarnessReport } from './schemas/harnessReport.ts';
 

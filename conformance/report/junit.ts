@@ -1,7 +1,8 @@
 /**
- * An outcome as JUnit XML, the form that GitLab, Jenkins and Azure read: a suite a group, a case a
- * check. Written here because of what readers need of it: `failure` and `error` apart, the reason
- * of a skipped case, and no character that XML forbids, whatever a spec or a history holds.
+ * Formats an outcome as JUnit XML, which GitLab, Jenkins and Azure read. Each group is a test
+ * suite, and each check is a test case. The XML is written by hand because these consumers need
+ * `failure` and `error` to be distinct, a reason for each skipped case, and no character that XML
+ * forbids, whatever a spec or a history contains.
  */
 import type { Outcome, ReportCase } from './outcome.ts';
 
@@ -65,7 +66,7 @@ function attributes(values: Readonly<Record<string, string>>): string {
 
 const numbered = (char: string): string => `&#${char.charCodeAt(0)};`;
 
-// XML 1.0 has no way to write these, not even as a reference.
+// XML 1.0 cannot represent these characters, even as character references.
 const forbidden = /[\u0000-\u0008\u000b\u000c\u000e-\u001f\ufffe\uffff]/g;
 
 function escaped(text: string): string {

@@ -2,7 +2,7 @@ import { valueNext } from '../sources/pluscal.ts';
 import { javaFailureAdvice, limitAdvice, useNewerTlc } from '../tlc/limitAdvice.ts';
 import { missingModule } from '../tlc/missingModule.ts';
 
-/** What to do where TLC came to no verdict, by the kind of what stopped it, and its message. */
+/** Returns advice for the user when TLC reached no verdict, given the error's kind and message. */
 export function nextStep(kind: string, message = ''): string {
   if (/did not specify the (initial|next) state/.test(message)) {
     return 'Specify the behaviour in the cfg: INIT Init and NEXT Next, or SPECIFICATION Spec.';

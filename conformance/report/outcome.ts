@@ -1,36 +1,36 @@
 /**
- * What a verb came to, for every reporter: the JSON object, the text, the single cases that
- * JUnit and GitHub annotations list, and the sections of the HTML page.
+ * The result of a command, in the form that every reporter consumes: the JSON object, the text, the
+ * individual cases that JUnit and GitHub annotations list, and the sections of the HTML page.
  */
 import type { ReportPage } from './reportPage.ts';
 
 export type ReportVerdict = 'ok' | 'violation' | 'error' | 'unknown' | 'skipped' | 'interrupted';
 
-/** One thing that was checked: a model, a tour, a trace, a history, a mutant. */
+/** One item that was checked, such as a model, a tour, a trace, a history or a mutant. */
 export interface ReportCase {
-  /** What it belongs to: a model, a binding, a file. */
+  /** The model, binding or file that the case belongs to. */
   readonly group: string;
   readonly name: string;
   readonly verdict: 'passed' | 'failed' | 'error' | 'skipped';
   readonly seconds?: number;
-  /** One line. */
+  /** A one-line summary. */
   readonly message?: string;
-  /** In full, with the command that repeats it. */
+  /** The full description, including the command that reproduces the case. */
   readonly details?: string;
-  /** Where in the user's files, for annotations; relative to the current folder. */
+  /** The location in the user's files, for annotations. Relative to the working directory. */
   readonly file?: string;
   readonly line?: number;
-  /** What TLC or SANY warned of, whatever the verdict. */
+  /** The warnings of TLC or SANY, regardless of the verdict. */
   readonly warnings?: readonly string[];
 }
 
 export interface Outcome {
   readonly exitCode: number;
-  /** What --json prints; `schema` is "bisim.<verb>.<version>". */
+  /** The object that --json prints. `schema` is "bisim.<command>.<version>". */
   readonly report: { readonly schema: string; readonly verdict: ReportVerdict };
-  /** For people; ends with a newline. */
+  /** The human-readable output, which ends with a newline. */
   readonly text: string;
   readonly cases: readonly ReportCase[];
-  /** For the HTML report; the cases alone where it is absent. */
+  /** The content of the HTML report. If it is absent, the report lists only the cases. */
   readonly page?: ReportPage;
 }

@@ -1,6 +1,6 @@
 /**
- * The one page that `bisim verify` prints: models, edges, behaviours, histories, mutants,
- * what was skipped and why, and every failure in full.
+ * The text report that `bisim verify` prints: models, edges, behaviours, histories, mutants, the
+ * skipped checks with their reasons, and every failure in full.
  */
 import { columns, grouped, seconds } from './columns.ts';
 import {
@@ -26,7 +26,7 @@ const shownInSummaryMax = 1;
 export interface PageOptions {
   /** List every model, even in a project with several spec directories. */
   readonly verbose?: boolean;
-  /** Where the HTML report of this run is written. */
+  /** The file to which the HTML report of this run is written. */
   readonly htmlFile?: string | undefined;
 }
 
@@ -85,7 +85,7 @@ function proofTable({ proofs = [] }: VerifyReport): string {
   return rows.length === 0 ? '' : ['Proofs', ...columns(rows)].join('\n');
 }
 
-// A recorded graph that replays is no model that was checked, and is not called so.
+// Replaying a recorded graph does not check the model, so that case is not reported as "ok".
 function verdictText(model: VerifyReport['models'][number]): string {
   const recorded = model.source === 'recording';
   const word = recorded && model.verdict === 'ok' ? 'replayed, not checked' : model.verdict;
@@ -135,7 +135,7 @@ function totals(report: VerifyReport): string[] {
   return columns(rows, { indent: '' });
 }
 
-// Of all actions, the one whose edges are fewest: the weakest evidence on the page.
+// Names the action with the fewest replayed edges, which is the weakest evidence in the report.
 function leastReplayed({ models }: VerifyReport): string {
   const sums = new Map<string, number>();
   for (const { room, actions } of models) {
@@ -145,7 +145,7 @@ function leastReplayed({ models }: VerifyReport): string {
     }
   }
   const [least] = [...sums].sort(([, a], [, b]) => a - b);
-  return least === undefined ? '' : `; least: ${least[0]} ${grouped(least[1])}`;
+  return least === undefined ? '' : `; least replayed: ${least[0]} ${grouped(least[1])}`;
 }
 
 function kinds(list: readonly MutantReport[]): string {
@@ -163,7 +163,7 @@ function kinds(list: readonly MutantReport[]): string {
   ].join(', ');
 }
 
-/** A row where it was asked what code mutants break, as the long tier does. */
+/** A row that counts which parts of the spec the code mutants break. Only the long tier has it. */
 function named(list: readonly MutantReport[]): string[][] {
   const asked = list.filter(({ breaks }) => breaks !== undefined);
   if (asked.length === 0) return [];
@@ -172,10 +172,10 @@ function named(list: readonly MutantReport[]): string[][] {
   );
   const all = asked.filter(({ breaks }) => breaks !== null).length;
   const how = `${guards} by a false guard, ${effects} by a false effect, ${refusals} by the action that they refuse`;
-  return [['Code mutants', `${all} of ${asked.length} named: ${how}`]];
+  return [['Code mutants', `${all} of ${asked.length} explained: ${how}`]];
 }
 
-/** Without a word of TLC they are the engine's alone. */
+/** Counts the mutants that the engine judged, and how many of those TLC confirmed. */
 function judges(list: readonly MutantReport[]): string {
   const by = (who: MutantReport['judgedBy']): number =>
     list.filter(({ judgedBy }) => judgedBy === who).length;
@@ -189,7 +189,7 @@ function cachedNote(list: readonly MutantReport[]): string {
   return cached === 0 ? '' : `, ${cached} cached`;
 }
 
-// What is skipped for one reason stands together; a long list is cut, the JSON has it all.
+// Lists skipped checks, grouped by reason. Long lists are truncated, but complete in the JSON.
 function skippedList({ skipped }: VerifyReport, limit: number): string {
   if (skipped.length === 0) return 'Skipped     nothing';
   const byReason = new Map<string, string[]>();
@@ -233,7 +233,7 @@ function closing(report: VerifyReport): string {
   return `${words[report.verdict]} in ${seconds(report.seconds)} s${cached} (exit ${report.exitCode})`;
 }
 
-/** One row for each spec directory. */
+/** A table with one row for each spec directory, which the JSON report calls a `room`. */
 function protocolTable({
   models,
   mutants,

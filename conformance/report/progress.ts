@@ -1,6 +1,8 @@
 /**
- * Progress on stderr: one live line on a terminal, plain lines elsewhere. What must hold: no
- * control characters where nobody sees a terminal, colour only where NO_COLOR allows it.
+ * Reports progress on stderr: as one live line on a terminal, and as plain lines elsewhere.
+ *
+ * Invariants: control characters are written only to a terminal, and colour is used only if
+ * NO_COLOR is unset.
  */
 import { grouped } from './columns.ts';
 
@@ -17,11 +19,11 @@ export interface ProgressOptions {
 }
 
 export interface Progress {
-  /** A task began; `detail` may follow as often as it likes. */
+  /** Marks a task as running. `detail` may then update its status any number of times. */
   started(task: string): void;
   detail(task: string, text: string): void;
   finished(task: string, text: string): void;
-  /** A line that stays, whatever the mode. */
+  /** Prints a permanent line, whether or not the output is a terminal. */
   note(text: string): void;
   end(): void;
 }

@@ -1,4 +1,4 @@
-/** A proof as plain text. */
+/** Formats the result of a proof as plain text. */
 import type { NamedArgument } from '../value/stepText.ts';
 import { behaviourText } from './behaviourText.ts';
 import { columns, grouped, seconds } from './columns.ts';
@@ -20,7 +20,7 @@ export function placeText({ file, line, column }: SourceLocation): string {
   return `${file}:${line}:${column}`;
 }
 
-/** The claim that an obligation makes. */
+/** The statement that an obligation must prove. */
 export function obligationTitle({ kind, action, goal }: ObligationReport): string {
   switch (kind) {
     case 'definedness':
@@ -39,7 +39,10 @@ export function solverText({ solver }: ProofReport): string {
   return `${solver.name} ${solver.version}${solver.build === 'wasm' ? ' (WebAssembly)' : ''}`;
 }
 
-/** Such as `for any Member that ASSUME allows, with Limit fixed`. Empty without constants. */
+/**
+ * The scope of a proof, such as `for any Member that ASSUME allows, with Limit fixed`. Empty if the
+ * spec has no constants.
+ */
 export function scopeText({ constants }: ProofReport): string {
   const names = (isOpen: boolean, isRestored = false): string =>
     constants
@@ -83,7 +86,9 @@ export function obligationCounts({ obligations }: ProofReport): string {
   );
 }
 
-/** A disabled action preserves every invariant, so it may hide a mistake in the spec. */
+/**
+ * An action that is never enabled preserves every invariant, so it may hide a mistake in the spec.
+ */
 export function proofWarnings({ satisfiability, instance, result }: ProofReport): string[] {
   const warnings = satisfiability
     .filter(({ kind, answer }) => kind === 'action' && answer !== 'sat')
@@ -119,7 +124,7 @@ export function failureText(obligation: ObligationReport): string {
   return counterexample.confirmed ? text : `${failureLine(obligation)}\n${text}`;
 }
 
-/** Refuted obligations first. */
+/** Returns the refuted obligations, followed by the undecided ones. */
 export function failedObligations({ obligations }: ProofReport): ObligationReport[] {
   return ['refuted', 'undecided'].flatMap((wanted) =>
     obligations.filter(({ status }) => status === wanted),
@@ -222,7 +227,7 @@ function culpritLine(culprit: NonNullable<ProofCounterexample['culprit']>): stri
   return `${text || 'an expression'} ${fault}${where} (${location.file}:${location.line}:${location.column})`;
 }
 
-/** A failed proof obligation as a behaviour, for the text and HTML reports. */
+/** Converts a failed proof obligation to a behaviour, for the text and HTML reports. */
 export function shownCounterexample(found: ProofCounterexample): ShownBehaviour {
   const { title, culprit, unconfirmedReason, reachability } = found;
   const constants = Object.entries(found.constants)

@@ -1,4 +1,4 @@
-/** The result of `bisim prove` for every reporter. */
+/** Converts the result of `bisim prove` to the outcome that every reporter consumes. */
 import { basename } from 'node:path';
 import { seconds } from './columns.ts';
 import { exitCodes } from './exitCodes.ts';
@@ -47,7 +47,7 @@ function obligationCase(group: string, obligation: ObligationReport): ReportCase
   };
 }
 
-/** One case for the whole proof, and one for each failure at its place in the spec. */
+/** One case for the whole proof, and one for each failure, with its location in the spec. */
 function proofCases(group: string, name: string, proof: ProofReport): ReportCase[] {
   const problems = proof.problems.map((problem): ReportCase => {
     const { kind, message, location } = problem;

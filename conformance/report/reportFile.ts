@@ -1,6 +1,10 @@
 /**
- * A report on disk. What must hold: a reader never sees half of one, a device or pipe that the
- * user names is written to and not replaced, and what fails says which file and what to do.
+ * Writes reports to disk.
+ *
+ * Invariants:
+ * - A reader never sees a partly written report.
+ * - If the path is a device or a pipe, it is written to rather than replaced.
+ * - An error names the file and says what to do.
  */
 import { appendFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';

@@ -1,6 +1,6 @@
 /**
- * What the HTML report shows, as plain data: any verb fills the sections it has. Values are TLA+
- * text; the page escapes everything.
+ * The content of the HTML report, as plain data. Each command fills in the sections that apply to
+ * it. Values are TLA+ text, and the renderer escapes everything.
  */
 import type { GivenStep, StepText } from '../value/stepText.ts';
 import type { ReportVerdict } from './outcome.ts';
@@ -12,7 +12,7 @@ import type { FailureOrigin } from './failureOrigin.ts';
 export interface ReportPage {
   readonly title: string;
   readonly verdict: ReportVerdict;
-  /** Label and value, as the page's head shows them. */
+  /** Pairs of a label and a value, shown in the page's header. */
   readonly facts: readonly (readonly [label: string, value: string])[];
   readonly models?: readonly ModelRow[];
   readonly proofs?: readonly ShownProof[];
@@ -40,15 +40,15 @@ export interface ModelRow {
   readonly seconds: number;
 }
 
-/** A state graph: drawn where it is small, summarised by the page where not. */
+/** A state graph. The page draws a small graph, and summarises a large one. */
 export interface DrawnGraph {
   readonly name: string;
   readonly states: number;
   readonly edges: number;
   readonly actions: readonly { readonly action: string; readonly edges: number }[];
-  /** How many states have how many steps out of them, by degree. */
+  /** The number of states with each out-degree. */
   readonly degrees?: readonly { readonly degree: number; readonly states: number }[];
-  /** Present only for graphs of at most some 300 states. */
+  /** Present only for graphs of at most 300 states and 1,200 edges. */
   readonly nodes?: readonly GraphNode[];
   readonly arrows?: readonly {
     readonly from: number;
@@ -75,9 +75,12 @@ export interface ShownStep extends StepText {
   readonly label?: string;
   /** Names of the variables that this step changed. */
   readonly changed: readonly string[];
-  /** What it changed inside them; absent for the initial state, and where nobody took it apart. */
+  /** The changed parts of those variables. Absent for the initial state, or if not computed. */
   readonly changes?: readonly ShownChange[];
-  /** Code and model part here: what each has after the step; `model` says what its side is. */
+  /**
+   * Present if code and model diverge at this step. It lists the parts in which their resulting
+   * states differ. The outer `model` says which state of the model was compared.
+   */
   readonly apart?: {
     readonly model: string;
     readonly parts: readonly {
@@ -86,37 +89,41 @@ export interface ShownStep extends StepText {
       readonly model?: string;
     }[];
   };
-  /** Which process acts, where an argument tells it: a lane of the space-time diagram. */
+  /** The acting process, if an argument identifies it. It selects the lane in the diagram. */
   readonly process?: string;
   /** Messages that this step added to, or took from, the network. */
   readonly sent?: readonly string[];
   readonly received?: readonly string[];
 }
 
-/** One part of one variable; a part that only one of the states has lacks the other's text. */
+/**
+ * A change to one part of a variable. An added part has no `before`, and a removed one no `after`.
+ */
 export interface ShownChange {
   readonly variable: string;
-  /** The way to the part: `log["r1"][2]`; for an element of a set, the way to the set. */
+  /** The path to the part, such as `log["r1"][2]`. For an element of a set, the path to the set. */
   readonly at: string;
   readonly isElement: boolean;
   readonly before?: string;
   readonly after?: string;
 }
 
-/** A counterexample, a failing replay, a rejected trace: steps with what each changed. */
+/**
+ * A counterexample, a failing replay or a rejected trace, as a list of steps with their changes.
+ */
 export interface ShownBehaviour {
   readonly title: string;
   readonly reason: string;
   readonly steps: readonly ShownStep[];
-  /** The last state repeats for ever, or the behaviour goes back to this step (from 1). */
+  /** Either the last state repeats for ever, or the behaviour loops back to this step (from 1). */
   readonly lasso?: 'stuttering' | number;
-  /** The step that goes back. */
+  /** The step that closes the loop. */
   readonly back?: Pick<ShownStep, 'action' | 'args'>;
-  /** The command that repeats it. */
+  /** The command that reproduces the behaviour. */
   readonly repeat?: string;
-  /** The command that opens it in the explorer. */
+  /** The command that opens the behaviour in the explorer. */
   readonly explore?: string;
-  /** Present if the explorer can open it. */
+  /** Present if the explorer can open the behaviour. */
   readonly origin?: FailureOrigin | undefined;
   /** The path for the explorer, if it differs from `steps`. */
   readonly modelSteps?: readonly GivenStep[];
@@ -133,8 +140,10 @@ export interface ShownHistory {
 export interface ShownMutant {
   readonly id: string;
   readonly file: string;
+  /** A description of the mutation. */
   readonly what: string;
   readonly verdict: 'killed' | 'survived' | 'equivalent' | 'error';
+  /** The check that killed the mutant, or was expected to. */
   readonly by: string;
   readonly reason: string;
 }

@@ -1,6 +1,6 @@
 /**
- * The schemas of what verbs print with --json, by verb. Loaded one at a time: a command line that
- * needs one must not wait for all.
+ * The schema of each command's --json output. The schemas are loaded on demand, so that a command
+ * which needs only one does not wait for all of them.
  */
 import type { z } from 'zod';
 
@@ -29,7 +29,7 @@ const loaders = {
 
 export type ReportingCommand = keyof typeof loaders;
 
-/** `error` is no verb: it is what every verb prints where it could not work. */
+/** `error` is not a command: it is the report that any command prints when it cannot run. */
 export const reportingCommands = Object.keys(loaders) as readonly ReportingCommand[];
 
 export function isReportingCommand(name: string): name is ReportingCommand {

@@ -1,8 +1,11 @@
 /**
- * Who prints an outcome, and where: one reporter on stdout, any number into files. What must hold:
- * two reporters never mix on stdout; a file that cannot be written costs no other reporter its
- * output. Under GitHub Actions annotations go to stderr, which the runner reads as well, so that
- * stdout holds the same data as anywhere else.
+ * Sends an outcome to its reporters: one on stdout, and any number that write files. Under GitHub
+ * Actions, annotations go to stderr, which the runner also reads, so that stdout has the same
+ * content as anywhere else.
+ *
+ * Invariants:
+ * - At most one reporter writes to stdout.
+ * - A file that cannot be written does not stop the other reporters.
  */
 import { resolve } from 'node:path';
 import { UsageError } from '../sources/usageError.ts';
@@ -14,11 +17,11 @@ const reporterKinds = ['text', 'json', 'junit', 'github', 'html'] as const;
 
 export interface Reporter {
   readonly kind: (typeof reporterKinds)[number];
-  /** Stdout where absent. */
+  /** If absent, the reporter writes to stdout. */
   readonly file?: string;
 }
 
-/** `kind` or `kind=FILE`. */
+/** Parses `kind` or `kind=FILE`. */
 export function parseReporter(text: string): Reporter {
   const [kind = '', ...rest] = text.split('=');
   const known = reporterKinds.find((name) => name === kind);
@@ -35,7 +38,9 @@ export function parseReporter(text: string): Reporter {
   return { kind: known, file };
 }
 
-/** Before anything runs: what cannot be printed in the end is refused at once. */
+/**
+ * Rejects reporters with conflicting destinations. Call it before the run, so that it fails fast.
+ */
 export function checkReporters(reporters: readonly Reporter[]): void {
   const printed = reporters.filter(({ file }) => file === undefined);
   if (printed.length > 1) {
@@ -65,7 +70,7 @@ export interface Sinks {
   readonly environment?: Readonly<Record<string, string | undefined>>;
 }
 
-/** Gives the exit code: the outcome's, or 3 where it passed and a file could not be written. */
+/** Returns the outcome's exit code, or 3 if the run passed but a file could not be written. */
 export async function printOutcome(
   outcome: Outcome,
   reporters: readonly Reporter[],
@@ -97,7 +102,9 @@ export async function printOutcome(
   return failures.length > 0 && passed ? exitCodes.environment : outcome.exitCode;
 }
 
-/** What the environment asks for, beside what the user does. */
+/**
+ * Writes the annotations and job summary of GitHub Actions, even if the user did not request them.
+ */
 async function forActions(
   outcome: Outcome,
   reporters: readonly Reporter[],
@@ -116,7 +123,7 @@ async function forActions(
   appendReport(summary, githubSummary(outcome));
 }
 
-// Loaded when asked for: most runs print text.
+// Each reporter is loaded on demand, because most runs only print text.
 async function rendered(
   outcome: Outcome,
   kind: Reporter['kind'],

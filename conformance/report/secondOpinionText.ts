@@ -1,4 +1,4 @@
-// Says which of the two evaluators stand behind a result.
+// Describes whether a result comes from TLC alone or is confirmed by the engine.
 
 import { grouped } from './columns.ts';
 import type { SecondOpinion } from './schemas/secondOpinion.ts';
@@ -32,7 +32,7 @@ const summaryWords: Readonly<Record<SecondOpinion['status'], string>> = {
   off: 'not given to the engine',
 };
 
-/** How many of TLC's safe models have each status. */
+/** Counts the models that TLC found safe, by the status of the engine's second opinion. */
 export function secondOpinionSummary(all: readonly SecondOpinion[]): string {
   return Object.entries(summaryWords)
     .flatMap(([status, words]) => {

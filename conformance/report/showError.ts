@@ -1,4 +1,4 @@
-/** An error as people read it: what failed, what to do next; the stack for --debug alone. */
+/** Formats an error for the user: what failed and what to do next. Only --debug shows the stack. */
 interface ShownError {
   readonly message: string;
   readonly next?: string;
@@ -14,7 +14,9 @@ export function showError({ message, next, stack }: ShownError, debug: boolean):
   return `${lines.join('\n')}\n`;
 }
 
-/** Messages quote files that may hold anything: nothing of them moves a terminal's cursor. */
+/**
+ * Escapes control characters. Messages quote arbitrary files, which must not control the terminal.
+ */
 function printable(text: string): string {
   return text.replace(/[\u0000-\u0008\u000b-\u001f\u007f-\u009f]/g, (char) => {
     return `\\x${char.charCodeAt(0).toString(16).padStart(2, '0')}`;

@@ -1,6 +1,6 @@
 /**
- * What TLC found, or a trace, as a behaviour for people: the actions with named arguments, and what
- * each step changed.
+ * Converts a TLC counterexample or a trace to the form that reports display, in which each step has
+ * its action, its named arguments and its changes.
  */
 import { stateText } from '../graph/graph.ts';
 import type { NamedTrace } from '../graph/traces/traceFile.ts';
@@ -11,11 +11,11 @@ import type { ShownBehaviour } from './reportPage.ts';
 import { shownSteps } from './shownSteps.ts';
 
 interface ShownOptions {
-  /** By action: the names of its parameters. */
+  /** The parameter names of each action. */
   readonly parameterNames?: Readonly<Record<string, readonly string[]>>;
   readonly title?: string;
   readonly reason?: string;
-  /** The command that repeats it. */
+  /** The command that reproduces the behaviour. */
   readonly repeat?: string;
 }
 
@@ -24,7 +24,9 @@ type Found = Pick<
   'verdict' | 'kind' | 'property' | 'message' | 'location' | 'trace' | 'lasso' | 'back'
 >;
 
-/** TLC's counterexample. Run `nameSteps` first where the run was not made with named arguments. */
+/**
+ * Converts TLC's counterexample. If TLC was not run with named arguments, call `nameSteps` first.
+ */
 export function shownBehaviour(tlc: Found, o: ShownOptions = {}): ShownBehaviour {
   const steps = (tlc.trace ?? []).map(({ state, reads, ...call }) => ({
     ...namedCall(call, o),
@@ -88,7 +90,7 @@ function reasonOf({ message, location, property, kind, verdict }: Found): string
   return `${said}\nat ${module}, line ${line}, column ${column}`;
 }
 
-/** A simulated behaviour, a trace file, a failing path. */
+/** Converts a simulated behaviour, a trace file or a failing path. */
 export function shownTrace(
   trace: Trace & Partial<Pick<NamedTrace, 'named' | 'loop'>>,
   o: ShownOptions & { readonly title: string; readonly reason: string },

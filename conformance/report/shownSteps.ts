@@ -1,7 +1,8 @@
 /**
- * Steps as a person reads them: what each changed, down to the parts; which process acted; which
- * messages went onto the network and off it. What must hold: nothing here fails on a value that
- * this toolkit cannot read; such a value is shown whole.
+ * Converts steps to the form that reports display: the parts of each variable that changed, the
+ * process that acted, and the messages that were sent and received.
+ *
+ * Invariant: a value that the toolkit cannot parse never causes an error. It is shown in full.
  */
 import { isMessage, messagesIn } from '../value/message.ts';
 import { partDifferences, type ValueDifference } from '../value/rowDifference.ts';
@@ -11,22 +12,25 @@ import { isModelValue, type TlaValue } from '../value/value.ts';
 import { ValueError } from '../value/valueError.ts';
 import type { ShownChange, ShownStep } from './reportPage.ts';
 
-/** A step as it came from TLC, a trace or a replay; values are TLA+ text. */
+/** A step from TLC, a trace or a replay. Values are TLA+ text. */
 interface PlainStep extends Partial<StepText> {
   readonly state: StateText;
-  /** Messages that it needs and leaves where they are. */
+  /** Messages that the step reads without removing them from the network. */
   readonly reads?: readonly string[];
 }
 
 export function shownSteps(steps: readonly PlainStep[]): ShownStep[] {
   const reader = new TextReader();
   const lane = laneOf(steps, reader);
-  // TLC prints fields and elements in another order each run: here equal values have equal texts.
+  // TLC orders fields and elements differently in each run, so give equal values equal texts.
   const same = steps.map(({ state, ...rest }) => ({ ...rest, state: reader.canonical(state) }));
   return same.map((step, index) => shownStep(step, same[index - 1], reader, lane));
 }
 
-/** TLA+ text to values; undefined for what is no finite value, such as `Nat` or `[Nat -> Nat]`. */
+/**
+ * Parses TLA+ text, with a cache. The result is undefined for text that is not a finite value, such
+ * as `Nat` or `[Nat -> Nat]`.
+ */
 export class TextReader {
   readonly values = new ValueTable();
   private readonly known = new Map<string, TlaValue | undefined>();
@@ -69,7 +73,10 @@ function kindOf(value: TlaValue | undefined): Lane | undefined {
   return typeof value === 'number' ? 'integer' : undefined;
 }
 
-/** What processes are in this behaviour: model values where any step has one, else strings, else numbers. */
+/**
+ * Guesses which type of argument identifies a process in this behaviour: model values if any step
+ * has one, otherwise strings, otherwise integers.
+ */
 export function laneOf(
   steps: readonly Pick<PlainStep, 'args'>[],
   reader: TextReader,
@@ -110,7 +117,7 @@ export function shownStep(
 
 interface Difference {
   readonly variable: string;
-  /** Absent where a side cannot be read: then the texts are compared. */
+  /** Absent if either value cannot be parsed, in which case the texts are compared. */
   readonly part?: ValueDifference;
   readonly before?: string | undefined;
   readonly after?: string | undefined;
@@ -144,10 +151,12 @@ function shownChange(
 }
 
 const quiet = { sent: [], taken: [] };
-/** Sequences of records are logs as often as they are channels: there the name decides. */
+/** A sequence of records may be a log or a channel, so the variable's name decides. */
 const channelName = /msg|mess|net|chan|box|queue|mail|wire|flight|transit|packet|sent/i;
 
-/** The messages that a step put onto the network and took off it, by what lies there before and after. */
+/**
+ * Finds the messages that a step sent and consumed, by comparing the network before and after it.
+ */
 function passages(
   before: StateText,
   after: StateText,
@@ -166,7 +175,7 @@ function passages(
   return { sent, taken };
 }
 
-/** A set, a bag, or a function of sets. */
+/** Whether the value is a set, a bag, or a function whose values are sets. */
 function isUnordered(value: TlaValue): boolean {
   if (value instanceof Set) return true;
   if (value instanceof Map) {

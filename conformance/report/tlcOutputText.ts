@@ -1,9 +1,12 @@
-/** What a run of TLC printed besides its result, as every command shows it. */
+/** Formats the output of a TLC run other than its result, in the same way for every command. */
 import { grouped } from './columns.ts';
 
 const linesMax = 40;
 
-/** The output of Print, PrintT and PlusCal's print. The last lines are nearest to what ended the run. */
+/**
+ * The output of Print, PrintT and PlusCal's print. Only the last lines are shown, because they are
+ * closest to whatever ended the run.
+ */
 export function printedText(prints: readonly string[] = []): string {
   if (prints.length === 0) return '';
   const left = prints.length - linesMax;

@@ -1,4 +1,6 @@
 import { shellWord } from '../sources/shellWord.ts';
 
-/** The command that repeats a model or mutant of the main job, whatever its name holds. */
+/**
+ * The `bisim verify` command that reruns one model or mutant, with its name quoted for the shell.
+ */
 export const verifyOnly = (name: string): string => `bisim verify --only ${shellWord(name)}`;

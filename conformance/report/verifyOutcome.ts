@@ -1,6 +1,6 @@
 /**
- * The report of the main job for every reporter: its text, a case for each thing that was checked,
- * and the sections of the HTML page.
+ * Converts the report of `bisim verify` to the outcome that every reporter consumes: its text, a
+ * case for each item that was checked, and the sections of the HTML page.
  */
 import { grouped, seconds } from './columns.ts';
 import { combinationsSummary, combinationsWarnings } from './combinationsText.ts';
@@ -20,7 +20,7 @@ import type {
 } from './schemas/verifyReport.ts';
 import { verifyOnly } from './verifyOnly.ts';
 
-/** What the page shows beside the report, and the report is too small for. */
+/** Content for the HTML page that is too large to include in the JSON report. */
 export interface VerifyPictures {
   readonly graphs: readonly DrawnGraph[];
   readonly counterexamples: readonly ShownBehaviour[];
@@ -80,7 +80,7 @@ function casesOf(report: VerifyReport): ReportCase[] {
   ];
 }
 
-// The problems of a model or a mutant stand with it.
+// Whether a problem is already reported in the case of a model or a mutant.
 function saidBy(
   text: string,
   models: readonly Pick<ModelReport, 'name' | 'problems'>[],

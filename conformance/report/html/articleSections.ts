@@ -1,4 +1,7 @@
-/** The sections that have one article for each proof, `combinations` entry, harness or history. */
+/**
+ * The sections of the HTML report that have one article per item: proofs, `combinations` entries,
+ * harnesses and histories.
+ */
 import { embeddedTimeline } from '../../history/timeline/timelineHtml.tsx';
 import { grouped } from '../columns.ts';
 import { combinationsSummary, modelLabel, tupleSummary } from '../combinationsText.ts';
@@ -75,7 +78,7 @@ function proofArticle(proof: ShownProof): Markup {
 <dl class="facts">${facts}</dl>${proof.obligations.length === 0 ? none : grid(proof)}${suggestion}</article>\n`;
 }
 
-/** Each proof as a grid with a row for each action and a column for each lemma and property. */
+/** Shows each proof as a grid, with a row per action and a column per lemma or property. */
 export function proofSection(proofs: readonly ShownProof[]): Section {
   const pieces = proofs.map(proofArticle);
   return { id: 'proofs', title: 'Proofs', count: proofs.length, pieces, unit: 'proofs' };
@@ -102,7 +105,9 @@ ${tupleList('Pairs', report.pairs)}${tupleList('Triples', report.triples)}
 <details><summary>Generated models: ${grouped(generated.length)}</summary>${models}</details></article>\n`;
 }
 
-/** For each `combinations` entry: its uncovered pairs and triples, and its generated models. */
+/**
+ * Shows the uncovered pairs and triples, and the generated models, of each `combinations` entry.
+ */
 export function combinationsSection(reports: readonly CombinationsReport[]): Section {
   const pieces = reports.map(combinationsArticle);
   const count = reports.length;
@@ -123,13 +128,15 @@ function harnessArticle(report: HarnessReport): Markup {
 <p>Covered: ${countsSummary(report.counts)}</p>${deviationList(report)}</article>\n`;
 }
 
-/** For each harness: its runs, what they covered, and the behaviours that it did not follow. */
+/** Shows each harness's runs, their coverage, and the behaviours that the system did not follow. */
 export function harnessSection(reports: readonly HarnessReport[]): Section {
   const [pieces, count] = [reports.map(harnessArticle), reports.length];
   return { id: 'harnesses', title: 'Whole system', count, pieces, unit: 'harnesses' };
 }
 
-/** Timelines beyond this total stay static, so that the report's size cap does not drop them. */
+/**
+ * Timelines beyond this total size are static, so that the report's size cap does not drop them.
+ */
 const dataBytesMax = 7_000_000;
 
 const staticNote = markup`<p class="cut">This timeline is static because the report is capped in size. For an interactive one, run <code>bisim linearize FILE --html PAGE</code>.</p>`;

@@ -1,6 +1,6 @@
 /**
- * State graphs. A small one is drawn, with links to a list of its states. A large one is summarized
- * by its steps per action and its out-degrees.
+ * The state graph section of the HTML report. A small graph is drawn, with links to a list of its
+ * states. A large graph is summarized by its edges per action and its out-degrees.
  */
 import { grouped } from '../columns.ts';
 import { drawnStatesMax } from '../drawnGraph.ts';
@@ -76,7 +76,7 @@ const labelMax = 24;
 const titleMax = 2_000;
 const fontSize = 9;
 
-/** All steps from one state to another are one arrow. */
+/** All steps from one state to another, which are drawn as a single arrow. */
 interface Bundle {
   readonly from: number;
   readonly to: number;
@@ -155,7 +155,10 @@ interface PlacedEdge {
 
 type Flip = (point: readonly number[]) => string;
 
-/** A spline as Graphviz writes it: `e,x,y` the tip, then a start and groups of three points. */
+/**
+ * Draws an edge from Graphviz's spline format: the tip as `e,x,y`, then a start point and groups of
+ * three control points.
+ */
 function arrow({ comment, pos, lp }: PlacedEdge, bundles: readonly Bundle[], flip: Flip): Markup {
   const bundle = bundles[Number(comment)];
   if (bundle === undefined) return none;
@@ -180,7 +183,7 @@ function head(from: readonly number[], to: readonly number[], flip: Flip): Marku
   return markup`<path class="tip" d="M${flip([x2, y2])}L${flip([x1 - dy, y1 + dx])}L${flip([x1 + dy, y1 - dx])}z"/>`;
 }
 
-/** The name before the arguments. */
+/** The action name in a label, without its arguments. */
 function actionOf(label: string): string {
   return /^[^\s(]+/.exec(label)?.[0] ?? '';
 }

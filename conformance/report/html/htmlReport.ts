@@ -1,7 +1,11 @@
 /**
- * The report as one HTML file that needs nothing else: no request leaves it, which its policy
- * enforces. What must hold: everything is escaped, and beyond its size whole pieces are left out,
- * the most telling last, with a note of how many.
+ * Renders the report as one self-contained HTML file. Its Content Security Policy forbids all
+ * network requests.
+ *
+ * Invariants:
+ * - All text is escaped.
+ * - If the report would exceed its size limit, whole items are omitted, starting with the least
+ *   important, and a note says how many.
  */
 import { h } from 'preact';
 import { renderToString } from 'preact-render-to-string';
@@ -34,7 +38,10 @@ import { traceSection } from './traceSection.tsx';
 
 export const reportBytesMax = 8_000_000;
 
-/** Whoever is cut first comes last here; the page shows them in the order of `shownOrder`. */
+/**
+ * The order in which sections get space from the size budget, so the last is truncated first. The
+ * page displays them in a different order.
+ */
 const takenOrder = [
   'problems',
   'warnings',
@@ -81,7 +88,7 @@ export async function htmlReport(outcome: Outcome, bytesMax = reportBytesMax): P
   return document(page, sections, bodies).text;
 }
 
-/** A verb that fills no sections still has its cases. */
+/** The default page for a command that provides none. It only lists the cases. */
 function bare({ report, cases }: Outcome): ReportPage {
   const verb = report.schema.split('.')[1] ?? '';
   const facts = [['Checks', String(cases.length)]] as const;
@@ -112,7 +119,7 @@ async function sectionsOf(page: ReportPage, { cases }: Outcome): Promise<Section
   ];
 }
 
-/** Allows what stands in the page itself, and no other thing whatever. */
+/** The Content Security Policy, which allows only what is inlined in the page. */
 function policy(scripts: readonly string[]): string {
   return [
     "default-src 'none'",
@@ -155,7 +162,7 @@ function document(
 <nav aria-label="Sections"><ul>${links}</ul></nav>
 <main>
 ${bodies}</main>
-<footer>Made by bisim. This file is complete in itself and loads nothing.</footer>
+<footer>Made by bisim. This file is self-contained and loads nothing.</footer>
 ${scripts.map((script) => Markup.trusted(renderToString(h(InlineScript, { script }))))}
 </body>
 </html>

@@ -1,7 +1,9 @@
 /**
- * HTML that is safe by construction: a template whose holes are escaped unless they are HTML made
- * by another such template. What must hold: no text of a spec, a history or a message becomes an
- * element or an attribute. Attributes are always written within double quotes.
+ * HTML that is safe by construction. The `markup` template escapes every interpolated value, unless
+ * that value is itself the result of such a template. Templates must put attribute values in double
+ * quotes.
+ *
+ * Invariant: text from a spec, a history or a message never becomes an element or an attribute.
  */
 export class Markup {
   readonly text: string;
@@ -10,7 +12,9 @@ export class Markup {
     this.text = text;
   }
 
-  /** For text that this toolkit wrote itself: a style sheet, a script. */
+  /**
+   * Skips escaping. Only for text that the toolkit itself wrote, such as a style sheet or script.
+   */
   static trusted(text: string): Markup {
     return new Markup(text);
   }
@@ -36,7 +40,7 @@ function filled(hole: Hole): string {
   return escaped(String(hole));
 }
 
-// A browser drops or alters these, so that what is read would not be what was written.
+// Browsers drop or alter these control characters, so the page would misrepresent the text.
 const unshowable = /[\u0000-\u0008\u000b-\u001f\u007f]/g;
 
 function escaped(text: string): string {
@@ -45,7 +49,7 @@ function escaped(text: string): string {
     .replace(/[&<>"'`]/g, (char) => `&#${char.charCodeAt(0)};`);
 }
 
-/** A text that may be long: cut with a note of how much is left out. */
+/** Truncates text to `max` characters, and appends a note of how many were omitted. */
 export function shortened(text: string, max: number): string {
   if (text.length <= max) return text;
   return `${text.slice(0, max)} … (${text.length - max} more characters)`;

@@ -1,12 +1,12 @@
 /**
- * What the report does in the browser: filters, and the state picked in a
- * graph. It reads what the page holds and writes text alone, never HTML; without it everything
- * stands on the page. Its hash is what the page's policy allows.
+ * The inline script of the HTML report, which filters mutants and selects states in a graph. It
+ * only reads what is already in the page, and writes only text, never HTML. Without it, all content
+ * is still visible. The page's Content Security Policy allows the script by its hash.
  */
 export const pageScript = `'use strict';
 document.documentElement.classList.add('js');
 const all = (root, query) => [...root.querySelectorAll(query)];
-const make = (name, text) => { const made = document.createElement(name); made.textContent = text; return made; };
+const make = (name, text) => { const element = document.createElement(name); element.textContent = text; return element; };
 
 for (const section of all(document, '#mutants')) {
   const rows = all(section, 'tr[data-verdict]');
@@ -37,7 +37,7 @@ for (const graph of all(document, '.stategraph')) {
     for (const state of all(graph, '.state')) state.classList.toggle('now', state.dataset.state === id);
     for (const step of steps) step.classList.toggle('now', step.dataset.from === id);
     for (const chip of all(graph, '[data-action]')) chip.removeAttribute('aria-pressed');
-    const item = all(graph, '.states li').find((one) => one.dataset.state === id);
+    const item = all(graph, '.states li').find((li) => li.dataset.state === id);
     panel.replaceChildren(...(item ? item.cloneNode(true).childNodes : []));
     const list = document.createElement('ul');
     for (const step of steps) {

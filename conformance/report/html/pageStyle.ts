@@ -1,6 +1,6 @@
 /**
- * The look of the report: one accent colour, grey for what is quiet, red and green for verdicts
- * alone; phone and wide, dark and light.
+ * The style sheet of the HTML report. It uses one accent colour, grey for secondary text, and red
+ * and green only for verdicts. It supports narrow and wide screens, and dark and light themes.
  */
 import { timelineStyle } from '../../history/timeline/style.ts';
 import { theme } from '../../viewer/theme.ts';

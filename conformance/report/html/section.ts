@@ -1,6 +1,6 @@
 /**
- * A section of the report as pieces, so that a report beyond its size leaves out whole pieces and
- * says how many, and never half of one.
+ * A section of the HTML report, as a list of pieces. A report that exceeds its size limit omits
+ * whole pieces, never part of one, and says how many it omitted.
  */
 import type { Markup } from './markup.ts';
 import { markup } from './markup.ts';
@@ -8,16 +8,16 @@ import { markup } from './markup.ts';
 export interface Section {
   readonly id: string;
   readonly title: string;
-  /** What stands beside the title: how many there are. */
+  /** The number of items, which is shown next to the title. */
   readonly count: number;
   readonly pieces: readonly Markup[];
-  /** Wraps the pieces that fit. Default: they follow each other. */
+  /** Wraps the pieces that fit. By default they are concatenated. */
   readonly frame?: (pieces: readonly Markup[]) => Markup;
-  /** What a piece is called where some are left out. */
+  /** The plural noun for the pieces, used in the note about omitted ones. */
   readonly unit: string;
 }
 
-/** What is taken of a section while `budget` bytes last. */
+/** Renders a section with as many of its pieces as fit in `budget` bytes. */
 export function fitting(
   { id, title, count, pieces, frame, unit }: Section,
   budget: number,

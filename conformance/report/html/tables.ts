@@ -1,4 +1,7 @@
-/** The sections that are tables: models, coverage, mutants, single checks, problems. */
+/**
+ * The sections of the HTML report that are tables or lists: models, coverage, mutants, individual
+ * checks, problems and warnings.
+ */
 import { grouped, seconds } from '../columns.ts';
 import type { ReportCase } from '../outcome.ts';
 import type { CoverageRow, ModelRow, ReportPage, ShownMutant } from '../reportPage.ts';
@@ -7,10 +10,12 @@ import { markup, shortened } from './markup.ts';
 import type { Section } from './section.ts';
 
 const messageMax = 20_000;
-/** Those after it show their first line until they are opened. */
+/**
+ * The number of problems that start expanded. The others show only their first line until opened.
+ */
 const problemsOpen = 1;
 
-/** A word of a verdict with its colour; words that are not known stay grey. */
+/** Renders a verdict as a coloured badge. An unrecognized verdict is grey. */
 export function badge(verdict: string): Markup {
   return markup`<span class="badge ${tone(verdict)}">${verdict}</span>`;
 }
@@ -45,7 +50,9 @@ export function modelSection(models: readonly ModelRow[]): Section {
   return { id: 'models', title: 'Models', count: models.length, pieces, frame, unit: 'models' };
 }
 
-/** A share as a bar; the number beside it says the same. */
+/**
+ * Renders a fraction as a bar. It is hidden from screen readers, as the number is shown beside it.
+ */
 export function bar(part: number, whole: number): Markup {
   const share = whole === 0 ? 0 : Math.min(1, part / whole);
   const tone = part < whole ? 'part' : 'full';
@@ -105,7 +112,7 @@ export function problemSection(problems: NonNullable<ReportPage['problems']>): S
   return textSection('problems', 'Problems', problems);
 }
 
-/** What TLC and SANY warned of: a verdict may be right and yet not the one that was asked for. */
+/** Lists the warnings of TLC and SANY, which may mean that the wrong thing was checked. */
 export function warningSection(warnings: readonly string[]): Section {
   return textSection('warnings', 'Warnings', warnings);
 }
@@ -139,14 +146,17 @@ export function caseSection(cases: readonly ReportCase[]): Section {
 <td>${shortened(message ?? '', 600)}${more}</td><td class="n">${time === undefined ? '' : seconds(time)}</td></tr>
 `;
   });
-  const head = ['Verdict', 'Of', 'Check', 'Message', 'Seconds'];
+  const head = ['Verdict', 'Group', 'Check', 'Message', 'Seconds'];
   const frame = (rows: readonly Markup[]): Markup => table(head, rows, 'cases');
   return { id: 'checks', title: 'Checks', count: cases.length, pieces, frame, unit: 'checks' };
 }
 
 const togetherMin = 4;
 
-/** What is skipped for one reason is one row: a hundred models not chosen bury the few that were. */
+/**
+ * Merges the cases that were skipped for the same reason into one row. Otherwise a hundred
+ * unselected models would bury the few that ran.
+ */
 function together(cases: readonly ReportCase[]): ReportCase[] {
   const byReason = new Map<string, ReportCase[]>();
   const skipped = cases.filter(({ verdict }) => verdict === 'skipped');

@@ -1,4 +1,7 @@
-/** Counterexamples, failing replays and rejected traces, in the explorer's trace components. */
+/**
+ * The section of the HTML report for counterexamples, failing replays and rejected traces. It
+ * reuses the explorer's trace components.
+ */
 import type { VNode } from 'preact';
 import { renderToString } from 'preact-render-to-string';
 import { JsonData } from '../../viewer/pageShell.tsx';
@@ -25,7 +28,10 @@ export function traceSection(behaviours: readonly ShownBehaviour[]): Section {
   };
 }
 
-/** Shortens every text. A shortened variable may hide its changes, so those are kept. */
+/**
+ * Truncates every string in a step. It keeps the list of changes only for truncated variables,
+ * whose changes might otherwise be invisible.
+ */
 function abridged(step: ShownStep): ShownStep {
   const changes = step.changes
     ?.filter(({ variable }) => (step.state[variable] ?? '').length > valueMax)

@@ -1,7 +1,8 @@
 /**
- * The one object that `bisim check --json` prints, as a schema. What must hold: additions keep
- * `schema`, a change of meaning raises it. With several cfgs the outer fields are those of the
- * worst run, and `runs` has all of them.
+ * The schema of the output of `bisim check --json`. With several cfgs, the top-level fields are
+ * those of the worst run, and `runs` lists all runs.
+ *
+ * Adding a field keeps the version in `schema`. Changing the meaning of one must increment it.
  */
 import { z } from 'zod';
 import { secondOpinionSchema } from './secondOpinion.ts';
@@ -12,17 +13,20 @@ const location = z.object({ file: z.string(), line: count, column: count });
 const state = z.record(z.string(), z.string());
 
 const step = z.object({
-  /** The label of the action that led here; `Init` for an initial state. */
+  /** The label of the action that led to this state, or `Init` for an initial state. */
   action: z.string(),
-  /** Its arguments as TLA+ text, where they could be told. */
+  /** The action's arguments as TLA+ text, if they could be determined. */
   args: z.array(z.string()).optional(),
-  /** By variable, as TLA+ text. */
+  /** The value of each variable, as TLA+ text. */
   state,
 });
 
 const checkRun = z.object({
   verdict: z.enum(['ok', 'violation', 'error', 'unknown']),
-  /** Why it is not ok: invariant, action-property, liveness, deadlock, assume, assert, empty, … */
+  /**
+   * Why the verdict is not ok: invariant, action-property, liveness, deadlock, assume, assert,
+   * empty, …
+   */
   kind: z.string().nullable(),
   property: z.string().nullable(),
   message: z.string().nullable(),
@@ -31,14 +35,16 @@ const checkRun = z.object({
   generated: count,
   initial: count,
   depth: count,
-  /** States still to be searched when the run ended. */
+  /** The number of states that were still to be searched when the run ended. */
   queue: count,
   trace: z.array(step),
-  /** A liveness counterexample stays for ever, or goes back to this state of the trace (from 1). */
+  /**
+   * A liveness counterexample stutters for ever, or loops back to this state of the trace (from 1).
+   */
   lasso: z.union([z.literal('stuttering'), count]).nullable(),
-  /** The step that goes back there. */
+  /** The step that closes the loop. */
   back: step.omit({ state: true }).nullable().optional(),
-  /** Files that --save kept the counterexamples in. */
+  /** The files to which --save wrote the counterexamples. */
   saved: z.array(z.string()).optional(),
   /** Other violated properties, with --continue. */
   further: z.array(
@@ -53,9 +59,9 @@ const checkRun = z.object({
   actions: z.array(z.object({ action: z.string(), location, distinct: count, generated: count })),
   /** Actions that no reachable state enables. */
   neverTaken: z.array(z.string()),
-  /** With --coverage: expressions, by how often each was evaluated. */
+  /** With --coverage: how often each expression was evaluated. */
   expressions: z.array(z.object({ location, depth: count, count })),
-  /** What the spec printed (Print, PrintT, print of PlusCal), line by line. */
+  /** The lines that the spec printed with Print, PrintT or PlusCal's print. */
   prints: z.array(z.string()).optional(),
   warnings: z.array(z.string()),
   notes: z.array(z.string()),
@@ -66,11 +72,11 @@ const checkRun = z.object({
   cfg: z.string(),
   workers: z.union([count, z.literal('auto')]),
   mode: z.enum(['check', 'simulate', 'dfid', 'distributed']),
-  /** Was every reachable state of the model searched? */
+  /** Whether every reachable state of the model was searched. */
   exhaustive: z.boolean(),
-  /** Present where TLC found no error: whether the engine confirms that. */
+  /** Whether the engine confirms the result. Present only if TLC found no error. */
   secondOpinion: secondOpinionSchema.optional(),
-  /** The engine decides where this TLC cannot run the spec. */
+  /** The engine decides if this version of TLC cannot run the spec. */
   decidedBy: z.enum(['tlc', 'engine']).optional(),
   cached: z.boolean(),
   seconds: z.number(),

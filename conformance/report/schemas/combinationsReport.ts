@@ -4,7 +4,7 @@ import { z } from 'zod';
 const count = z.number().int().nonnegative();
 
 const generatedModel = z.object({
-  /** The alternatives in which it differs from the narrowest model. */
+  /** The alternatives in which this model differs from the narrowest model. */
   alternatives: z.array(z.string()),
   /**
    * `complete`: all states were searched. `partial`: all states up to `depth` were.
@@ -28,30 +28,36 @@ const generatedModel = z.object({
 });
 
 const tupleCoverage = z.object({
-  /** How many there are, apart from excluded ones. */
+  /** The number of tuples, not counting excluded ones. */
   total: count,
-  /** How many no listed model combines. */
+  /** The number of tuples that no listed model combines. */
   uncovered: count,
-  /** How many of those are in a generated model that was searched completely, or only partially. */
+  /**
+   * The numbers of uncovered tuples in generated models that were searched completely or partially.
+   */
   complete: count,
   partial: count,
-  /** The uncovered ones. Triples that contain an uncovered pair are omitted. */
+  /** The uncovered tuples. Triples that contain an uncovered pair are omitted. */
   list: z.array(z.array(z.string())),
 });
 
 export const combinationsSchema = z.object({
   name: z.string(),
+  /** The spec directory. */
   room: z.string(),
-  /** `ok` only says that the searches in `generated` found nothing. */
+  /** `ok` only means that the searches in `generated` found nothing. */
   verdict: z.enum(['ok', 'violation', 'error', 'unknown']),
-  /** The listed models that count: exhaustive ones that check all that the entry's cfg checks. */
+  /**
+   * The listed models that count as coverage: exhaustive, and checking all that the entry's cfg
+   * does.
+   */
   listed: z.array(z.string()),
   /** The first alternative of each constant or group. */
   narrowest: z.array(z.string()),
   pairs: tupleCoverage,
   triples: tupleCoverage,
   tier: z.enum(['fast', 'long']),
-  /** The budget of states in this tier. */
+  /** The number of states that may be searched in this tier. */
   budget: count,
   generated: z.array(generatedModel),
   /** Liveness properties of the cfg, which these searches do not check. */

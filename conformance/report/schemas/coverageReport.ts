@@ -1,18 +1,21 @@
 /**
- * The one object that `bisim coverage --json` prints, as a schema. What must hold: additions keep
- * `schema`, a change of meaning raises it.
+ * The schema of the output of `bisim coverage --json`.
+ *
+ * Adding a field keeps the version in `schema`. Changing the meaning of one must increment it.
  */
 import { z } from 'zod';
 
 const count = z.number().int().nonnegative();
 
 const guard = z.object({
-  /** `Accept("r1")`: the action with its arguments. */
+  /** The action with its arguments, such as `Accept("r1")`. */
   label: z.string(),
   action: z.string(),
   edges: count,
   reached: count,
-  /** States that were reached: where the model allows it, and where it does not. */
+  /**
+   * The numbers of reached states in which the model enables this call, and in which it does not.
+   */
   allowedIn: count,
   forbiddenIn: count,
 });
@@ -22,7 +25,7 @@ const action = z.object({
   ignored: z.boolean(),
   edges: count,
   reached: count,
-  /** Steps of recorded traces; several may be one edge. */
+  /** The number of steps in recorded traces. Several steps may take the same edge. */
   recorded: count,
 });
 
@@ -34,18 +37,20 @@ const covered = z.object({
   edges: count,
   reached: count,
   actions: z.array(action),
-  /** By action and arguments. */
+  /** One entry for each combination of an action and its arguments. */
   guards: z.array(guard),
-  /** What no run and no trace ever did, least first named. */
+  /**
+   * The actions that no run or trace took, followed by the untaken arguments of the other actions.
+   */
   never: z.array(z.string()),
-  /** What the runs were: a replay, or files. */
+  /** The sources of the coverage: a replay, or trace files. */
   from: z.array(z.string()),
   problems: z.array(z.string()),
 });
 
 export const coverageReportSchema = z.object({
   schema: z.literal('bisim.coverage.1'),
-  /** violation: a run or a trace failed, or nothing was reached at all. */
+  /** `violation` means that a run or a trace failed, or that nothing was reached at all. */
   verdict: z.enum(['ok', 'violation', 'unknown']),
   bindings: z.array(covered),
   seconds: z.number(),

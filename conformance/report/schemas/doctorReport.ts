@@ -1,4 +1,4 @@
-/** What `doctor --json` prints. */
+/** The schema of the output of `bisim doctor --json`. */
 import { z } from 'zod';
 
 export const doctorReportSchema = z.object({
@@ -8,9 +8,9 @@ export const doctorReportSchema = z.object({
     z.object({
       name: z.string(),
       state: z.enum(['ok', 'absent', 'missing', 'wrong', 'stale']),
-      /** What was found, in one line. */
+      /** A one-line description of the finding. */
       found: z.string(),
-      /** What to do about it. */
+      /** Advice on how to fix it. */
       next: z.string().optional(),
     }),
   ),

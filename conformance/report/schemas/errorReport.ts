@@ -1,13 +1,14 @@
-/** What any verb prints with --json where it could not do its work at all. */
+/** The schema of the --json output of any command that could not run at all. */
 import { z } from 'zod';
 
 export const errorReportSchema = z.object({
   schema: z.literal('bisim.error.1'),
+  /** The command that failed. */
   verb: z.string(),
   verdict: z.enum(['error', 'interrupted']),
   exitCode: z.number().int(),
   message: z.string(),
-  /** What to do about it. */
+  /** Advice on how to fix the error. */
   next: z.string().optional(),
 });
 

@@ -1,24 +1,24 @@
-/** The one object that `bisim explain --json` prints, as a schema. */
+/** The schema of the output of `bisim explain --json`. */
 import { z } from 'zod';
 
 export const explainReportSchema = z.object({
   schema: z.literal('bisim.explain.1'),
-  /** The verb whose result was explained, and the verdict of that result. */
+  /** The command whose result was explained, and the verdict of that result. */
   of: z.string(),
   verdict: z.enum(['ok', 'violation', 'error', 'unknown', 'skipped', 'interrupted']),
-  /** One sentence. */
+  /** A one-sentence summary. */
   summary: z.string(),
-  /** What failed, each with where it did. */
+  /** The failures, each with its location. */
   findings: z.array(
     z.object({
       title: z.string(),
-      /** What happened, in words; may have several lines. */
+      /** A description of the failure, which may have several lines. */
       text: z.string(),
-      /** The command that repeats it. */
+      /** The command that reproduces the failure. */
       repeat: z.string().nullable(),
     }),
   ),
-  /** What to do next, in words. */
+  /** Advice on what to do next. */
   next: z.array(z.string()),
 });
 

@@ -1,4 +1,4 @@
-/** The one object that `bisim fetch --json` prints, as a schema. */
+/** The schema of the output of `bisim fetch --json`. */
 import { z } from 'zod';
 
 export const fetchReportSchema = z.object({
@@ -8,9 +8,9 @@ export const fetchReportSchema = z.object({
   version: z.string(),
   sha256: z.string(),
   source: z.enum(['option', 'environment', 'cache', 'release', 'maven']),
-  /** What this TLC has beyond the 1.7 series. */
+  /** The features of this TLC that the 1.7 series lacks. */
   features: z.array(z.string()),
-  /** What was tried before, each with its reason. */
+  /** The sources that were tried first, each with the reason why it was not used. */
   notes: z.array(z.string()),
 });
 

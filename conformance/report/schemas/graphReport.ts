@@ -1,4 +1,4 @@
-/** The one object that `bisim graph --json` prints, as a schema. */
+/** The schema of the output of `bisim graph --json`. */
 import { z } from 'zod';
 
 const count = z.number().int().nonnegative();
@@ -6,7 +6,7 @@ const degrees = z.object({ min: count, mean: z.number(), max: count });
 
 export const graphReportSchema = z.object({
   schema: z.literal('bisim.graph.1'),
-  /** Not ok where TLC found no complete graph: a violation, an error, a limit. */
+  /** Not `ok` if a violation, an error or a limit kept TLC from completing the graph. */
   verdict: z.enum(['ok', 'violation', 'error', 'unknown']),
   kind: z.string().nullable(),
   property: z.string().nullable(),
@@ -24,15 +24,15 @@ export const graphReportSchema = z.object({
       deadlocks: count,
       loops: count,
       actions: z.array(z.object({ action: z.string(), edges: count })),
-      /** The cfg's ACTION_CONSTRAINT makes leaves, which count as deadlocks here. */
+      /** Whether the cfg has an ACTION_CONSTRAINT. States on its bound count as deadlocks here. */
       boundedLeaves: z.boolean(),
     })
     .nullable(),
-  /** The file written. */
+  /** The file to which the graph was written. */
   out: z.string().nullable(),
-  /** What the spec printed (Print, PrintT, print of PlusCal), line by line. */
+  /** The lines that the spec printed with Print, PrintT or PlusCal's print. */
   prints: z.array(z.string()).optional(),
-  /** Of TLC and SANY, those of a cached run too. */
+  /** The warnings of TLC and SANY, including those of a cached run. */
   warnings: z.array(z.string()).optional(),
   jar: z.string(),
   cached: z.boolean(),

@@ -1,4 +1,6 @@
-/** What guided walks covered, as it appears in the reports of `bisim replay` and `bisim verify`. */
+/**
+ * The coverage of guided walks, as it appears in the reports of `bisim replay` and `bisim verify`.
+ */
 import { z } from 'zod';
 
 const count = z.number().int().nonnegative();
@@ -9,7 +11,7 @@ export const guidedCoverageSchema = z.object({
   endedBy: z.enum(['steps', 'time', 'failure', 'interruption']),
   /** A lower bound on the distinct states that were checked. */
   states: count,
-  /** The longest path from an initial state. */
+  /** The length of the longest path from an initial state. */
   depth: count,
   /** `taken` counts the transitions on which the code matched the model. */
   actions: z.array(z.object({ action: z.string(), taken: count, ignored: z.boolean() })),
@@ -25,7 +27,7 @@ export const guidedCoverageSchema = z.object({
   ),
   /** The cfg's invariants and properties that were checked at every step. */
   checked: z.array(z.string()),
-  /** Its temporal properties, which walks cannot decide. */
+  /** The cfg's temporal properties, which walks cannot decide. */
   unchecked: z.array(z.string()),
 });
 

@@ -2,25 +2,26 @@ import { z } from 'zod';
 
 const count = z.number().int().nonnegative();
 
-/** Of the behaviours that were run, those that the system followed to their end. */
+/** The number of behaviours that were run, and the number that the system followed to the end. */
 const behaviours = z.object({ run: count, followed: count });
 
 export const harnessReportSchema = z.object({
   /** The name of the harness's file, without its extension. */
   name: z.string(),
+  /** The spec directory. */
   room: z.string(),
   tier: z.enum(['fast', 'long']),
   verdict: z.enum(['ok', 'violation', 'unknown']),
   tours: behaviours,
   /** A correct system deviates from most of these, at the step that only the mutant allows. */
   counterexamples: behaviours,
-  /** Runs without a behaviour. */
+  /** The number of runs that were driven by a random seed instead of a behaviour. */
   seeds: count,
-  /** For each behaviour that was not followed: its first such step, counted from 1. */
+  /** The first deviating step, counted from 1, of each behaviour that was not followed. */
   deviations: z.array(
     z.object({ behaviour: z.string(), step: count, action: z.string(), reason: z.string() }),
   ),
-  /** What the runs covered, in the harness's own terms. */
+  /** Coverage counters that the harness itself defines. */
   counts: z.record(z.string(), z.number()),
   problems: z.array(z.string()),
   seconds: z.number(),

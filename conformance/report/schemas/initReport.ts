@@ -1,16 +1,16 @@
-/** What `init --json` prints. */
+/** The schema of the output of `bisim init --json`. */
 import { z } from 'zod';
 
 export const initReportSchema = z.object({
   schema: z.literal('bisim.init.1'),
   verdict: z.literal('ok'),
-  /** Where the project was written. */
+  /** The directory in which the project was created. */
   folder: z.string(),
-  /** Relative to the folder. */
+  /** The files that were written, relative to `folder`. */
   written: z.array(z.string()),
-  /** Files that were there and are kept, each with what to see to. */
+  /** The existing files that were left unchanged, each with what the user should check in it. */
   notes: z.array(z.string()),
-  /** Commands to give next. */
+  /** The commands to run next. */
   next: z.array(z.string()),
 });
 

@@ -1,4 +1,4 @@
-/** What `bisim linearize --json` prints, as a schema. */
+/** The schema of the output of `bisim linearize --json`. */
 import { z } from 'zod';
 
 const verdict = z.enum(['ok', 'violation', 'unknown']);
@@ -20,46 +20,50 @@ const operation = z.object({
 
 const file = z.object({
   file: z.string(),
-  /** The name of the model it was held to. */
+  /** The name of the model that the history was checked against. */
   model: z.string().optional(),
   verdict,
   operations: count,
   seconds: z.number(),
   steps: count,
-  /** On violation and unknown: one sentence. */
+  /** If the verdict is `violation` or `unknown`, a one-sentence explanation. */
   reason: z.string().optional(),
   key: z.unknown().optional(),
-  /** On violation: operations that are a violation on their own. */
+  /** On a violation, a subset of the operations that is a violation on its own. */
   operationsInvolved: z.array(operation).optional(),
-  /** They, in the words of the user's model, where it has any. */
+  /** Descriptions of those operations, if the user's model provides them. */
   told: z.array(z.string()).optional(),
   minimal: z.boolean().optional(),
-  /** How far an order gets, and why each next operation is refused. */
+  /** The longest legal order that was found, and why each remaining candidate cannot come next. */
   longestPrefix: z
     .object({
-      /** The last ones, where they are many. */
+      /** The prefix has `placed` operations. If that is many, only the last are listed. */
       operations: z.array(operation),
       placed: count,
+      /** Descriptions of `operations`, if the user's model provides them. */
       told: z.array(z.string()).optional(),
       state: z.string(),
       refused: z.array(z.object({ operation, told: z.string().optional(), why: z.string() })),
     })
     .optional(),
-  /** The name of the anomaly, for models that name theirs. */
+  /** The name of the anomaly, if the model classifies anomalies. */
   anomaly: z.string().optional(),
   notes: z.array(z.string()).optional(),
-  /** With --order, on ok: what took effect, in an order that is legal. */
+  /** With --order and the verdict `ok`, the operations that took effect, in a legal order. */
   order: z.array(operation).optional(),
-  /** On unknown: what is open, and what ran out. */
+  /**
+   * If the verdict is `unknown`, the undecided keys: `placed` out of `of` operations were ordered.
+   */
   undecided: z
     .array(z.object({ key: z.unknown().optional(), placed: count, of: count }))
     .optional(),
+  /** The limit that was reached. */
   spent: z.enum(['steps', 'time', 'memory']).optional(),
 });
 
 export const linearizeReportSchema = z.object({
   schema: z.literal('bisim.linearize.1'),
-  /** Of the worst file. */
+  /** The verdict of the worst file. */
   verdict,
   exitCode: z.number().int(),
   model: z.string(),
@@ -69,7 +73,7 @@ export const linearizeReportSchema = z.object({
   reason: z.string().optional(),
   operationsInvolved: z.array(operation).optional(),
   files: z.array(file),
-  /** The command that repeats it. */
+  /** The command that reproduces this run. */
   repeat: z.string(),
 });
 

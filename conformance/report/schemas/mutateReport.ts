@@ -1,4 +1,4 @@
-/** What `bisim mutate --json` prints. */
+/** The schema of the output of `bisim mutate --json`. */
 import { z } from 'zod';
 
 const count = z.int().nonnegative();
@@ -9,17 +9,18 @@ const mutant = z.object({
   operator: z.string(),
   file: z.string(),
   line: count,
-  /** The action or function it stands in. */
+  /** The action or function that contains the mutation. */
   inside: z.string(),
   before: z.string(),
   after: z.string(),
+  /** `outside`: the model never runs the mutated part. `hole`: it does, but no check fails. */
   verdict: z.enum(['killed', 'equivalent', 'outside', 'hole', 'invalid', 'unknown']),
-  /** A property, replay, TLC or limit; empty for survivors. */
+  /** The check that killed the mutant: a property, replay, TLC or a limit. Empty for survivors. */
   by: z.string(),
   reason: z.string(),
   seconds: z.number(),
   cached: z.boolean(),
-  /** Of a mutant of the spec: who ran the model. */
+  /** For a mutant of the spec, the evaluator that ran the model. */
   judgedBy: z.enum(['engine', 'tlc']).optional(),
 });
 
@@ -29,14 +30,14 @@ export const mutateReportSchema = z.object({
   verdict: z.enum(['ok', 'violation', 'unknown', 'interrupted']),
   binding: z.string(),
   model: z.string(),
-  /** How many could be made, and how many of them were judged. */
+  /** The number of mutants that could be generated, and the number that were run. */
   possible: count,
   judged: count,
   killed: count,
   equivalent: count,
   outside: count,
   holes: count,
-  /** Killed of those that change what the model or the code does; null where there are none. */
+  /** The fraction `killed / (killed + holes)`, or null if both are zero. */
   score: z.number().nullable(),
   mutants: z.array(mutant),
   seed: count,

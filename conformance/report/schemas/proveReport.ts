@@ -1,4 +1,4 @@
-/** The output of `bisim prove --json`. */
+/** The schema of the output of `bisim prove --json`. */
 import { z } from 'zod';
 import type { TlcLocation } from '../../tlc/result.ts';
 import type { NamedArgument, StepText } from '../../value/stepText.ts';
@@ -7,7 +7,7 @@ import { suggestionSchema } from './suggestion.ts';
 
 const count = z.number().int().nonnegative();
 const location = z.object({ file: z.string(), line: count, column: count });
-/** TLA+ text, by name. */
+/** Maps names to values in TLA+ text. */
 const values = z.record(z.string(), z.string());
 const result = z.enum(['proved', 'refuted', 'undecided']);
 
@@ -41,7 +41,7 @@ const obligation = z.object({
   location,
   /** `skipped`: the run ended before all limits were tried. */
   status: z.enum([...result.options, 'skipped']),
-  /** Zero if simplification proved it. */
+  /** The number of solver queries. Zero if simplification proved the obligation. */
   queries: count,
   reason: z.string().optional(),
   counterexample: counterexample.optional(),
@@ -69,7 +69,10 @@ export const proofSchema = z.object({
   invariants: z.array(z.string()),
   properties: z.array(z.string()),
   lemmas: z.array(z.string()),
-  /** The scope of the result. `reason` says why a constant could not be opened. */
+  /**
+   * The scope of the result. An open constant ranges over every value that the assumptions allow.
+   * `reason` says why a constant had to stay fixed.
+   */
   constants: z.array(
     z.object({
       name: z.string(),
@@ -79,11 +82,14 @@ export const proofSchema = z.object({
       reason: z.string().optional(),
     }),
   ),
-  /** For the cfg's constants, if tried before a wider scope. `excluded`: they violate an ASSUME. */
+  /**
+   * The result for the cfg's constants, if they were tried before a wider scope. `excluded` means
+   * that they violate an ASSUME.
+   */
   instance: z.enum([...result.options, 'excluded']).optional(),
   obligations: z.array(obligation),
   satisfiability: z.array(satisfiability),
-  /** What prevents a proof, apart from single obligations. */
+  /** The problems that prevent a proof, other than failed obligations. */
   problems: z.array(problem),
   /** Entries of the cfg that were neither assumed nor proved. */
   unused: z.array(z.string()),
@@ -103,7 +109,7 @@ export const proofSchema = z.object({
 export const proveReportSchema = z.object({
   schema: z.literal('bisim.prove.1'),
   explore: exploreField,
-  /** `result` in the terms that all reports share. */
+  /** `result`, translated to the verdicts that all reports share. */
   verdict: z.enum(['ok', 'violation', 'unknown']),
   exitCode: z.number().int(),
   spec: z.string(),
@@ -128,7 +134,10 @@ export interface ProofCounterexample {
   readonly constants: Readonly<Record<string, string>>;
   /** The cfg's `<-` substitutions that still apply. */
   readonly overrides: Readonly<Record<string, string>>;
-  /** With these constants. If `reachable`, the steps start in an initial state. */
+  /**
+   * Whether the failure is reachable with these constants. If so, `steps` start in an initial
+   * state.
+   */
   readonly reachability: 'reachable' | 'unreachable' | 'unknown';
   /** The failure is in the last state or step. */
   readonly steps: readonly StepText[];

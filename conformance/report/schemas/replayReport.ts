@@ -1,6 +1,7 @@
 /**
- * The one object that `bisim replay --json` prints, as a schema. What must hold: additions keep
- * `schema`, a change of meaning raises it.
+ * The schema of the output of `bisim replay --json`.
+ *
+ * Adding a field keeps the version in `schema`. Changing the meaning of one must increment it.
  */
 import { z } from 'zod';
 import { guidedCoverageSchema } from './guidedCoverage.ts';
@@ -16,15 +17,15 @@ const part = z.object({
 });
 
 const failure = z.object({
-  /** missing, forbidden, init, threw, view, mutated, unstable, no-answer, model, empty. */
+  /** One of missing, forbidden, init, threw, view, mutated, unstable, no-answer, model or empty. */
   kind: z.string(),
-  /** One sentence. */
+  /** A one-sentence summary. */
   summary: z.string(),
   action: z.string().optional(),
   args: z.array(argument).optional(),
   choice: z.string().optional(),
   initial: state.optional(),
-  /** The steps that went well, to where it happened. */
+  /** The successful steps that lead to the failure. */
   path: z
     .array(
       z.object({
@@ -35,25 +36,27 @@ const failure = z.object({
         changes: z.array(part),
         /** Changes to hidden variables, which only the model has. */
         hiddenChanges: z.array(part).optional(),
-        /** After the step. */
+        /** The state after the step. */
         state: state.optional(),
       }),
     )
     .optional(),
-  /** The state it happened in. */
+  /** The state in which the failure occurred. */
   state: state.optional(),
-  /** What the code shows after the step at which they part. */
+  /** The code's state after the step at which it diverges from the model. */
   after: state.optional(),
   differences: z.array(
     z.object({ variable: z.string(), code: z.string(), model: z.string(), parts: z.array(part) }),
   ),
   comparedWith: z.string().optional(),
-  /** What the model allows there, and what the code refused. */
+  /** The calls that the model enables in that state, and the calls that the code refused. */
   enabled: z.array(z.string()).optional(),
   refused: z.array(z.string()).optional(),
-  /** Why the model does not allow it there. */
+  /** The guards that disable the step in the model. */
   falseGuards: z.array(z.string()).optional(),
-  /** Calls that were begun together at `step`, and the orders that the model allows for them. */
+  /**
+   * The calls that were started together at `step`, and the orders that the model allows for them.
+   */
   overlap: z
     .object({
       step: count,
@@ -69,12 +72,12 @@ const failure = z.object({
       orders: z.array(z.string()).optional(),
     })
     .optional(),
-  /** All of it, as shown to people. */
+  /** The whole failure as human-readable text. */
   text: z.string(),
-  /** Steps of the shortest case found, and of the one found first. */
+  /** The number of steps in the shrunk case, and in the case that was found first. */
   steps: count.optional(),
   foundSteps: count.optional(),
-  /** The file it was kept in, and the command that runs it alone. */
+  /** The file to which the failure was saved, and the command that reproduces it. */
   saved: z.string().optional(),
   repeat: z.string(),
 });
@@ -89,39 +92,39 @@ export const replayReportSchema = z.object({
   model: z.string(),
   mode: z.enum(['edges', 'tours', 'simulation', 'walk', 'overlap', 'trace', 'guided']),
   seed: count,
-  /** `2/4`: the second of four shares of the whole. */
+  /** For example, `2/4` is the second of four shards. */
   shard: z.string().nullable(),
-  /** Where the graph comes from; null where there is none. */
+  /** The source of the graph, or null if the mode uses none. */
   source: z.enum(['tlc', 'recording']).nullable(),
   cached: z.boolean(),
   states: count,
-  /** Unique edges of the graph, those the code took, and those of ignored actions. */
+  /** The numbers of distinct edges: in the graph, taken by the code, and of ignored actions. */
   edges: count,
   replayed: count,
   ignored: count,
-  /** Tours, walks or traces that were run; for edges, states. */
+  /** The number of tours, walks or traces that were run. In `edges` mode, the number of states. */
   paths: count,
   steps: count,
   /** For a running binding: the paths and steps of each phase that ran, such as `tour` and `walk`. */
   phases: z.array(z.object({ name: z.string(), paths: count, steps: count })).optional(),
-  /** In guided mode, which has no graph: what the walks covered. */
+  /** The coverage of the walks in guided mode, which has no graph. */
   guided: guidedCoverageSchema.optional(),
-  /** Paths that hidden variables kept from being followed to their ends. */
+  /** The number of paths that could not be followed to the end because of hidden variables. */
   diverged: count,
   actions: z.array(
     z.object({ action: z.string(), edges: count, replayed: count, ignored: z.boolean() }),
   ),
-  /** Labels of edges that the code did not take, each once: some of them, where there are many. */
+  /** The distinct labels of the edges that the code did not take. A long list is truncated. */
   uncovered: z.array(z.string()),
   failures: z.array(failure),
   failureCount: count,
-  /** All of them, where not all are in `failures`. */
+  /** All failures, counted by kind and action, in case `failures` does not list them all. */
   failureCounts: z
     .array(z.object({ kind: z.string(), action: z.string().optional(), count }))
     .optional(),
-  /** Each run is given a case that it must reject. */
+  /** The negative controls: deliberately wrong cases that the check must reject. */
   knownBad: z.array(z.object({ check: z.string(), what: z.string(), rejected: z.boolean() })),
-  /** Of TLC and SANY, about the model. */
+  /** The warnings of TLC and SANY about the model. */
   warnings: z.array(z.string()).optional(),
   seconds: z.number(),
 });

@@ -1,7 +1,10 @@
-/** A path through a model that `bisim explore` opens: a saved failure, or one written by hand. */
+/**
+ * The schema of a scenario: a path through a model that `bisim explore` can open. It is either a
+ * saved failure or written by hand.
+ */
 import { z } from 'zod';
 
-/** TLA+ text, by name. */
+/** Maps names to values in TLA+ text. */
 const values = z.record(z.string(), z.string());
 const identifier = z.string().regex(/^\w+$/);
 const path = z.string().regex(/^[^\0]{1,4096}$/);
@@ -13,19 +16,19 @@ const model = z.object({
   /** Loaded only if the command line or the project's config names it too. */
   binding: path.optional(),
   seed: z.number().int().nonnegative().optional(),
-  /** These replace the cfg's. */
+  /** These constants and invariants replace those of the cfg. */
   constants: z.record(identifier, z.string()).optional(),
   invariants: z.array(identifier).readonly().optional(),
-  /** Constraints bound model checking, but not recorded runs or proofs. */
+  /** Ignores the cfg's constraints, which bound model checking but not recorded runs or proofs. */
   isUnconstrained: z.boolean().optional(),
 });
 
-/** Whatever a step omits, the spec chooses. */
+/** Any field that a step omits is filled in from the spec. */
 const step = z.object({
   action: z.string().optional(),
   args: values.optional(),
   state: values.optional(),
-  /** In place of `state`: the variables that differ from the previous step's. */
+  /** An alternative to `state`: only the variables that differ from the previous step. */
   changes: values.optional(),
   /** Describes a first state that need not be an initial state. */
   label: z.string().optional(),
@@ -43,7 +46,7 @@ const scenario = z.object({
 
 export const scenarioFileSchema = scenario.extend({
   schema: z.literal('bisim.scenario.1'),
-  /** The base of the model's paths, relative to this file. */
+  /** The base directory of the model's paths, relative to this file. */
   directory: path.optional(),
 });
 
@@ -51,7 +54,7 @@ export const scenarioFileSchema = scenario.extend({
 export const exploreField = z
   .array(
     scenario.extend({
-      /** Opens the failure. Absent if it could not be saved. */
+      /** The command that opens the failure. Absent if the failure could not be saved. */
       command: z.string().optional(),
     }),
   )

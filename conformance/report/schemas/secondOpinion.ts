@@ -1,4 +1,5 @@
-// What the engine found for a model in which TLC found no error. Part of the check and verify reports.
+// The engine's result for a model in which TLC found no error. Part of the check and verify
+// reports.
 
 import { z } from 'zod';
 
@@ -8,7 +9,7 @@ export const secondOpinionSchema = z.object({
    * without a difference. `unavailable`: the engine cannot evaluate the model. `off`: it was not run.
    */
   status: z.enum(['agreed', 'partial', 'unavailable', 'disagreed', 'off']),
-  /** The distinct states that the engine found. */
+  /** The number of distinct states that the engine found. */
   distinct: z.number().int().nonnegative(),
   reason: z.string().optional(),
   /** Liveness properties, which only TLC checks. */

@@ -1,4 +1,4 @@
-/** The one object that `bisim simulate --json` prints, as a schema. */
+/** The schema of the output of `bisim simulate --json`. */
 import { z } from 'zod';
 import { exploreField } from './scenario.ts';
 
@@ -7,7 +7,7 @@ const count = z.number().int().nonnegative();
 const step = z.object({
   action: z.string(),
   args: z.array(z.string()),
-  /** By variable, as TLA+ text. */
+  /** The value of each variable, as TLA+ text. */
   state: z.record(z.string(), z.string()),
 });
 
@@ -23,13 +23,13 @@ export const simulateReportSchema = z.object({
   seed: count,
   behaviours: count,
   states: count,
-  /** The files written, one a behaviour, with --out. */
+  /** With --out, the files that were written, one per behaviour. */
   files: z.array(z.string()),
-  /** The behaviours, without --out; the counterexample where a property is violated. */
+  /** The behaviours, unless --out was given. If a property is violated, the counterexample. */
   traces: z.array(z.array(step)),
-  /** What the spec printed (Print, PrintT, print of PlusCal), line by line. */
+  /** The lines that the spec printed with Print, PrintT or PlusCal's print. */
   prints: z.array(z.string()).optional(),
-  /** Of TLC and SANY. */
+  /** The warnings of TLC and SANY. */
   warnings: z.array(z.string()).optional(),
   jar: z.string(),
   seconds: z.number(),

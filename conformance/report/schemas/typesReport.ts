@@ -1,4 +1,4 @@
-/** What `bisim types --json` prints. */
+/** The schema of the output of `bisim types --json`. */
 import { z } from 'zod';
 
 const typed = z.object({ name: z.string(), type: z.string() });
@@ -8,7 +8,10 @@ export const typesReportSchema = z.object({
   schema: z.literal('bisim.types.1'),
   verdict: z.enum(['ok', 'violation']),
   file: z.string(),
-  /** With --check: current or stale; else current where nothing had to be written. */
+  /**
+   * With --check, `current` or `stale`. Otherwise `written`, or `current` if the file was up to
+   * date.
+   */
   state: z.enum(['written', 'current', 'stale']),
   reason: z.string().optional(),
   types: z

@@ -1,6 +1,7 @@
 /**
- * The one object that `bisim validate --json` prints, as a schema. What must hold: additions keep
- * `schema`, a change of meaning raises it. Values are TLA+ text.
+ * The schema of the output of `bisim validate --json`. Values are TLA+ text.
+ *
+ * Adding a field keeps the version in `schema`. Changing the meaning of one must increment it.
  */
 import { z } from 'zod';
 import { exploreField } from './scenario.ts';
@@ -20,7 +21,7 @@ const conjunct = z.object({
   file: z.string(),
   line: count,
   column: count,
-  /** The values of its subexpressions, by their text. */
+  /** The values of the conjunct's subexpressions, keyed by their text. */
   values: values.optional(),
 });
 
@@ -34,13 +35,13 @@ const difference = z.object({
 
 const coverage = z.object({
   actions: z.array(z.object({ action: z.string(), matched: count })).readonly(),
-  /** The numbers of events that compared all of a variable, and only a part of it. */
+  /** For each variable, the numbers of events that compared all of it, and only a part of it. */
   variables: z.array(z.object({ variable: z.string(), whole: count, partly: count })).readonly(),
   arguments: z.object({ recorded: count, total: count }),
 });
 
 const rejection = z.object({
-  /** Present where Init and Next allow the run, but this formula does not. */
+  /** Present if Init and Next allow the run, but this formula does not. */
   property: z
     .object({
       name: z.string(),
@@ -50,9 +51,9 @@ const rejection = z.object({
       column: count,
     })
     .optional(),
-  /** The event that is no step of the spec; absent where no initial state fits. */
+  /** The event that matches no step of the spec. Absent if no initial state matches. */
   event: event.optional(),
-  /** Absent where the first event is the one. */
+  /** The last event that matched. Absent if the first event was rejected. */
   lastMatched: event.optional(),
   /** A state of the spec after the last matched event, hidden variables included. */
   state: values.optional(),
@@ -72,7 +73,7 @@ const rejection = z.object({
   incomplete: z.string().optional(),
   /** The nearest other steps that would have the recorded effect. */
   fits: z.array(call),
-  /** What TLC said, where it could not evaluate the step. */
+  /** TLC's error message, if it could not evaluate the step. */
   tlc: z.string().optional(),
 });
 
@@ -82,9 +83,9 @@ const trace = z.object({
   events: count,
   matched: count,
   notes: z.array(z.string()),
-  /** Of the first rejected traces. */
+  /** The diagnosis, which is computed only for the first few rejected traces. */
   rejection: rejection.optional(),
-  /** TLC gets the runs that the engine cannot decide. */
+  /** TLC judges the runs that the engine cannot decide. */
   judgedBy: z.enum(['engine', 'tlc']).optional(),
 });
 
@@ -96,10 +97,10 @@ export const validateReportSchema = z.object({
   spec: z.string(),
   cfg: z.string(),
   traces: z.array(trace),
-  /** Events that are steps of the spec, and all that were recorded. */
+  /** The number of events that match a step of the spec, and the number that were recorded. */
   matched: count,
   events: count,
-  /** By action of the recordings: how many of its events were matched. */
+  /** The number of matched events for each action in the recordings. */
   actions: z.array(z.object({ action: z.string(), matched: count })),
   /** How much of the spec the matched events constrained. */
   coverage: coverage.optional(),
@@ -109,11 +110,11 @@ export const validateReportSchema = z.object({
   uncheckedProperties: z.array(z.string()).optional(),
   /** Variables of the spec that were not compared. */
   hidden: z.array(z.string()).optional(),
-  /** Spoilt copies that ran beside the traces; each must be rejected. */
+  /** The negative controls: corrupted copies of the traces, each of which must be rejected. */
   knownBad: z.object({ rejected: count, total: count }),
   problems: z.array(z.string()),
   cached: z.boolean(),
-  /** Of TLC. */
+  /** The time that TLC took. */
   seconds: z.number(),
   tlc: z.string(),
 });

@@ -1,6 +1,7 @@
 /**
- * The one object that `bisim verify --json` prints, as a schema: what a run of the main job
- * came to. What must hold: additions keep `schema`, a change of meaning raises it.
+ * The schema of the output of `bisim verify --json`.
+ *
+ * Adding a field keeps the version in `schema`. Changing the meaning of one must increment it.
  */
 import { z } from 'zod';
 import { combinationsSchema } from './combinationsReport.ts';
@@ -15,41 +16,43 @@ const verdict = z.enum(['ok', 'violation', 'error', 'unknown', 'skipped']);
 
 const modelReport = z.object({
   name: z.string(),
+  /** The spec directory. */
   room: z.string(),
   mode: z.enum(['check', 'simulate', 'liveness', 'guided']),
-  /** Of the model as a whole: TLC's verdict and all that was replayed from it. */
+  /** The overall verdict of the model, which combines model checking and all of its replays. */
   verdict,
-  /** Where states and verdict come from. */
+  /** The source of the states and the verdict. */
   source: z.enum(['tlc', 'recording', 'none']),
-  /** Did TLC check it? False where only a recorded graph was replayed. */
+  /** Whether the model was checked. False if only a recorded graph was replayed. */
   modelChecked: z.boolean(),
   /** The engine decides a model that TLC cannot evaluate. */
   decidedBy: z.enum(['tlc', 'engine']).optional(),
-  /** Present where TLC found no error: whether the engine confirms that. */
+  /** Whether the engine confirms the result. Present only if TLC found no error. */
   secondOpinion: secondOpinionSchema.optional(),
   cached: z.boolean(),
   distinct: count,
   generated: count,
   depth: count,
-  /** Of TLC, as measured when it ran. */
+  /** The time that TLC took. For a cached result, the time of the original run. */
   seconds: z.number(),
-  /** Unique edges of the graph, and how many of them ran on the code. */
+  /** The number of distinct edges in the graph, and the number that were replayed on the code. */
   edges: count,
   replayed: count,
   replaySeconds: z.number(),
   actions: z.array(z.object({ action: z.string(), edges: count, replayed: count })),
-  /** In guided mode: what the walks covered, and in how many steps. */
+  /** In guided mode, the coverage of the walks and their number of steps. */
   guided: guidedCoverageSchema.extend({ steps: count }).optional(),
   behaviours: count,
   histories: count,
-  /** In the words shown to people; empty where all is well. */
+  /** Human-readable descriptions of the failures. Empty if there are none. */
   problems: z.array(z.string()),
-  /** Of TLC and SANY, those of a cached run too. */
+  /** The warnings of TLC and SANY, including those of a cached run. */
   warnings: z.array(z.string()).optional(),
 });
 
 const verifiedProof = z.object({
   name: z.string(),
+  /** The spec directory. */
   room: z.string(),
   /** `violation` if the proof is refuted, or has an action that is never enabled. */
   verdict: z.enum(['ok', 'violation', 'unknown']),
@@ -59,11 +62,12 @@ const verifiedProof = z.object({
 const breach = z.object({
   action: z.string(),
   /**
-   * The code takes the action where a `guard` is false; or leads elsewhere than an `effect` says; or, a `refusal`,
-   * lacks a step that the action has.
+   * - `guard`: the code takes the action although a guard is false.
+   * - `effect`: the code reaches a different state from the one that the action specifies.
+   * - `refusal`: the code refuses a step that the action allows.
    */
   what: z.enum(['guard', 'effect', 'refusal']),
-  /** Of the conjunct; of a refusal, of the action. */
+  /** The location of the false conjunct or, for a refusal, of the action. */
   location: z.object({ file: z.string(), line: count, column: count }),
 });
 
@@ -77,9 +81,12 @@ const mutantReport = z.object({
   reason: z.string(),
   cached: z.boolean(),
   seconds: z.number(),
-  /** Of a spec mutant: who found it so. */
+  /** For a spec mutant, the evaluator that reached the verdict. */
   judgedBy: z.enum(['engine', 'tlc', 'engine and tlc']).optional(),
-  /** Of a code mutant that the long tier kills: what of the spec it breaks; null where that cannot be told. */
+  /**
+   * For a code mutant that the long tier kills, the part of the spec that it breaks. Null if that
+   * cannot be determined.
+   */
   breaks: breach.nullable().optional(),
 });
 
@@ -98,16 +105,19 @@ export const verifyReportSchema = z.object({
   harnesses: z.array(harnessReportSchema).optional(),
   /** The titles that the config gives to spec directories, keyed by a model's `room`. */
   titles: z.record(z.string(), z.string()).optional(),
-  /** Unique edges (source, action with arguments, target) that ran on the code, of `edgesTotal`. */
+  /**
+   * The number of distinct edges (source, action with arguments, target) that were replayed on the
+   * code, out of `edgesTotal`.
+   */
   edges: count,
   edgesTotal: count,
   behaviours: count,
   histories: count,
   mutants: z.object({ killed: count, total: count, list: z.array(mutantReport) }),
-  /** Each check is given a case that it must reject. */
+  /** The negative controls: deliberately wrong cases that the checks must reject. */
   knownBad: z.object({ rejected: count, total: count }),
   skipped: z.array(z.object({ what: z.string(), reason: z.string() })),
-  /** What failed, in words: models, mutants, known-bad cases. */
+  /** Human-readable descriptions of the failures of models, mutants and negative controls. */
   problems: z.array(z.string()),
   cached: z.boolean(),
   environment: z.object({

@@ -1,4 +1,4 @@
-/** The one object that `bisim worker --json` prints, as a schema. */
+/** The schema of the output of `bisim worker --json`. */
 import { z } from 'zod';
 
 export const workerReportSchema = z.object({
@@ -8,7 +8,7 @@ export const workerReportSchema = z.object({
   port: z.number().int(),
   threads: z.number().int(),
   jar: z.string(),
-  /** What the worker last said. */
+  /** The worker's last message. */
   message: z.string(),
   seconds: z.number(),
 });

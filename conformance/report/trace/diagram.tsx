@@ -26,7 +26,7 @@ interface DiagramProps {
 type Point = readonly [x: number, y: number];
 
 function arrow([x1, y1]: Point, [x2, y2]: Point): VNode {
-  // A message to the sender itself curves away from the lane.
+  // A message from a process to itself curves away from the lane.
   const [viaX, viaY] = x1 === x2 ? [x1 + 26, (y1 + y2) / 2] : [x1, y1];
   const degrees = Math.round((Math.atan2(y2 - viaY, x2 - viaX) * 180) / Math.PI);
   return (

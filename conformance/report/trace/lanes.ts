@@ -6,7 +6,7 @@ export type TraceStep = Omit<ShownStep, 'state'> & { readonly problem?: string |
 export interface Flight {
   readonly message: string;
   readonly from: number;
-  /** Absent if no step receives it. */
+  /** The index of the receiving step. Absent if no step receives the message. */
   readonly to?: number;
 }
 
@@ -41,10 +41,10 @@ interface MessageKeys {
   readonly received: readonly string[];
 }
 
-/** A growing trace is laid out again after each step. */
+/** A cache, because a growing trace is laid out again after each step. */
 const knownKeys = new WeakMap<TraceStep, MessageKeys>();
 
-/** Where messages stay on the network for ever, the receiving step names one in its arguments. */
+/** If a spec never removes messages from the network, the receiving step has one as an argument. */
 function messageKeys(step: TraceStep): MessageKeys {
   let keys = knownKeys.get(step);
   if (keys === undefined) {
@@ -58,7 +58,7 @@ function messageKeys(step: TraceStep): MessageKeys {
 
 function flightsOf(steps: readonly TraceStep[]): Flight[] {
   const flights: Flight[] = [];
-  /** The latest sending of each message: its index in `flights`, and how often it was received. */
+  /** The latest send of each message: its index in `flights`, and how often it was received. */
   const latest = new Map<string, { readonly index: number; receivers: number }>();
   steps.forEach((step, at) => {
     const { sent, received } = messageKeys(step);

@@ -1,4 +1,7 @@
-/** One step: its messages, where code and model diverge, and the state with its changes. */
+/**
+ * The detail panel for one step: its messages, any divergence between code and model, and the state
+ * with its changes.
+ */
 import type { VNode } from 'preact';
 import type { ShownStep } from '../reportPage.ts';
 import { StepTitle } from './traceList.tsx';
@@ -63,7 +66,7 @@ function Divergence({ model, parts }: NonNullable<ShownStep['apart']>): VNode {
   );
 }
 
-/** Lists differences from the code first, then what the step changed, then the rest. */
+/** Lists the variables that differ from the code first, then the changed ones, then the rest. */
 function StateTable({ step, before, code, codeBefore, filter }: StepDetailProps): VNode {
   const names = Object.keys({ ...step.state, ...code });
   const statusOf = (name: string): 'differs' | 'updated' | 'unchanged' => {

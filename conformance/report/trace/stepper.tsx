@@ -1,4 +1,4 @@
-/** Moving through a trace, by button and by key. */
+/** Buttons and keyboard shortcuts for stepping through a trace. */
 import type { VNode } from 'preact';
 import type { ShownBehaviour } from '../reportPage.ts';
 
@@ -36,14 +36,14 @@ export function moveByKey(event: KeyboardEvent, onMove: (distance: number) => vo
 
 interface StepperProps {
   readonly current: number;
-  /** -1 where one can go back to the choice of an initial state. */
+  /** The index of the first step, or -1 if the user can go back to choose an initial state. */
   readonly first: number;
   readonly count: number;
   readonly onMove: (distance: number) => void;
 }
 
 export function Stepper({ current, first, count, onMove }: StepperProps): VNode {
-  // `disabled` would drop the focus at either end of the trace.
+  // Uses `aria-disabled`, because `disabled` would drop the focus at either end of the trace.
   const button = (label: string, icon: string, distance: number): VNode => (
     <button
       type="button"

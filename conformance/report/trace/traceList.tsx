@@ -1,4 +1,4 @@
-/** The steps of a trace beside its space-time diagram. Only the visible rows are in the document. */
+/** Lists the steps of a trace beside its space-time diagram. Only the visible rows are rendered. */
 import type { VNode } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { shortened } from '../html/markup.ts';
@@ -21,7 +21,7 @@ interface TraceListProps {
   readonly steps: readonly TraceStep[];
   readonly lasso: ShownBehaviour['lasso'];
   readonly current: number;
-  /** Without it, the list is static and has all its rows. */
+  /** Without this callback, the list is static and renders all its rows. */
   readonly onSelect?: (step: number) => void;
   readonly columns?: readonly TraceColumn[];
   readonly onRange?: (range: RowRange) => void;

@@ -1,4 +1,7 @@
-/** A recorded behaviour in a report: interactive with scripts, and all steps at once without. */
+/**
+ * Shows a behaviour in the HTML report: interactively with JavaScript, and all steps at once
+ * without.
+ */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { useStored } from '../../viewer/useStored.ts';

@@ -1,4 +1,4 @@
-/** Values in TLA+ text, wrapped between their entries, with differences marked. */
+/** Renders values in TLA+ text, wrapping lines between their entries and marking differences. */
 import type { ComponentChildren, VNode } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { shortened } from '../html/markup.ts';
@@ -11,7 +11,7 @@ const entriesMax = 40;
 const entryTextMax = 2_000;
 
 interface Rendering {
-  /** Shows only this side of the difference. */
+  /** Shows only this value's side of the difference, without the removed parts. */
   readonly isComparison: boolean;
   /** Undefined once the whole value is shown. */
   readonly expand: (() => void) | undefined;
@@ -25,7 +25,9 @@ function more(label: string, { expand }: Rendering): VNode {
   );
 }
 
-/** Browsers would otherwise break a line inside `|->`. */
+/**
+ * Keeps each field name on one line with its `|->`, inside which browsers would otherwise break.
+ */
 function withWholeFields(text: string): ComponentChildren {
   if (text.length <= unbrokenMax) return text;
   return text
@@ -65,7 +67,7 @@ function composite(
   rendering: Rendering,
 ): ComponentChildren {
   const own = entries.filter(({ value }) => !rendering.isComparison || value.kind !== 'removed');
-  // Differences are shown even where they lie beyond the limit.
+  // Differences are shown even if they lie beyond the limit on entries.
   const shown =
     rendering.expand === undefined
       ? own
@@ -99,7 +101,7 @@ interface ValueProps {
   readonly text: string;
   /** The previous value: removed parts are struck out and new ones highlighted. */
   readonly before?: string | undefined;
-  /** A value shown alongside: parts that it lacks are marked. Takes precedence over `before`. */
+  /** A value to compare with. Parts that it lacks are marked. Takes precedence over `before`. */
   readonly versus?: string | undefined;
 }
 

@@ -1,4 +1,7 @@
-/** The structural difference of two values in TLA+ text: records by field, sets by element. */
+/**
+ * Computes the structural difference of two values in TLA+ text. Records are compared by field, and
+ * sets by element.
+ */
 
 export interface Entry<T> {
   /** The key with its arrow, or '' in a set or sequence. */
@@ -26,7 +29,7 @@ const brackets = new Map([
   ['<<', '>>'],
 ]);
 const closers = new Set(brackets.values());
-/** Each level scans its text again, so deeper values are compared whole. */
+/** Each level scans its text again, so values nested deeper than this are compared as a whole. */
 const depthMax = 16;
 
 /** Splits one level of a value. Undefined for a scalar, and for text that is cut off. */
@@ -91,7 +94,7 @@ function byKey(before: Entries, after: Entries, depth: number): Entry<Diff>[] {
   ];
 }
 
-/** Aligns the common end, so that removing a queue's head does not mark every element. */
+/** Aligns the common suffix, so that removing a queue's head does not mark every element. */
 function byPosition(before: Entries, after: Entries, depth: number): Entry<Diff>[] {
   const shorter = Math.min(before.length, after.length);
   let head = 0;

@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 
 export interface Filter {
-  /** Parts of names to show; a leading `-` hides instead. */
+  /** Substrings of the variable names to show. A leading `-` hides the matching names instead. */
   readonly text: string;
   readonly isChangedOnly: boolean;
 }

@@ -28,5 +28,5 @@ it.skipIf(!hasJava || !isLong)('names the action and the guard of a code mutant'
     reason: `${reason}: a guard of Answer is false (Register.tla:11:14)`,
     breaks: { action: 'Answer', what: 'guard', location: { file: 'Register.tla', line: 11 } },
   });
-  expect(verifyPage(report)).toMatch(/Code mutants +1 of 1 named: 1 by a false guard, 0 by/);
+  expect(verifyPage(report)).toMatch(/Code mutants +1 of 1 explained: 1 by a false guard, 0 by/);
 });
