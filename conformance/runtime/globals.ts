@@ -1,6 +1,7 @@
 /**
- * Routes the global sources of time and randomness to the subject that is executing, which is found
- * through AsyncLocalStorage. All other callers, including the toolkit's timeouts, get the originals.
+ * Routes the global sources of time and randomness to the runtime of the instance under test that
+ * is executing, which is found through AsyncLocalStorage. All other callers, including the
+ * toolkit's own timeouts, get the original functions.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import crypto from 'node:crypto';
@@ -9,7 +10,7 @@ import timers from 'node:timers';
 import timerPromises from 'node:timers/promises';
 import { promisify } from 'node:util';
 
-/** What the replaced globals need from a subject's runtime. */
+/** The operations that the replaced globals need from an instance's runtime. */
 export interface Environment {
   readonly now: number;
   readonly uptimeMs: number;
@@ -17,7 +18,7 @@ export interface Environment {
   clearTimer(handle: unknown): void;
   setImmediate(callback: () => void): unknown;
   clearImmediate(handle: unknown): void;
-  /** In [0, 1). */
+  /** Returns a number in [0, 1). */
   random(): number;
 }
 
@@ -27,12 +28,14 @@ type Callable = (...args: unknown[]) => unknown;
 type Replacement = (environment: Environment, args: unknown[], original: Callable) => unknown;
 
 const installed = new WeakSet<object>();
-/** A timer may be cleared from outside its subject. */
+/** The runtime that owns each timer, because a timer may be cleared from outside its instance. */
 const owners = new WeakMap<object, Environment>();
 /** The IDs of fake-timers start here, far above those of real timers. */
 const firstVirtualId = 1e12;
 
-/** Idempotent. Call it again for each subject, since a test framework may have restored a global. */
+/**
+ * Idempotent. Call it again for each instance, since a test framework may have restored a global.
+ */
 export function installGlobals(): void {
   const changed = [...routeTimers(), ...routeClocks(), ...routeRandomness()];
   if (changed.includes(true)) syncBuiltinESMExports();

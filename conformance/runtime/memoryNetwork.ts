@@ -11,7 +11,7 @@ interface Carrier {
 
 interface Entry<Body> {
   readonly packet: Packet<Body>;
-  /** Set for a reply: it replaces the receiver of the address. */
+  /** Set for a reply, which goes to this callback instead of the address's receiver. */
   readonly receiver: Receiver<Body> | undefined;
   readonly onReply: Receiver<Body> | undefined;
 }

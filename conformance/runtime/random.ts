@@ -1,4 +1,6 @@
-/** Random numbers that a seed repeats (mulberry32): the same on every machine. */
+/**
+ * A seeded random number generator (mulberry32), which gives the same sequence on every machine.
+ */
 export class Random {
   private state: number;
 
@@ -6,7 +8,7 @@ export class Random {
     this.state = (Math.imul(seed, 0x9e3779b1) ^ Math.imul(stream + 1, 0x85ebca6b)) | 0;
   }
 
-  /** From 0 up to, and without, `bound`. */
+  /** Returns an integer in [0, bound). */
   below(bound: number): number {
     this.state = (this.state + 0x6d2b79f5) | 0;
     let mixed = Math.imul(this.state ^ (this.state >>> 15), 1 | this.state);
@@ -18,7 +20,7 @@ export class Random {
     return list[this.below(list.length)]!;
   }
 
-  /** The numbers below `count`, in random order. */
+  /** Returns the integers in [0, count) in random order. */
   permutation(count: number): number[] {
     return count === 1 ? [0] : this.shuffled([...Array(count).keys()]);
   }

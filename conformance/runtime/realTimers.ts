@@ -1,4 +1,6 @@
-/** The timers as they were when the toolkit was loaded, whatever replaces the globals later. */
+/**
+ * The timer functions as they were when the toolkit was loaded, even if the globals are replaced.
+ */
 import { clearImmediate, clearTimeout, setImmediate, setTimeout } from 'node:timers';
 
 export const real = { setImmediate, clearImmediate, setTimeout, clearTimeout };

@@ -1,6 +1,7 @@
 /**
- * The event loop of one deterministic subject. Each turn lets all promise callbacks run and then
- * releases exactly one piece of work, so the order of events depends only on the seed.
+ * The event loop of one deterministic instance of the code under test (the subject). Each turn lets
+ * all promise callbacks run and then releases exactly one piece of work, so the order of events
+ * depends only on the seed.
  */
 import { createRequire } from 'node:module';
 import type * as FastCheck from 'fast-check';
@@ -16,7 +17,9 @@ interface RandomSource {
 }
 
 const defaultNow = Date.UTC(2030, 0, 1);
-/** Code that polls with setImmediate never becomes idle. After so many turns it counts as idle. */
+/**
+ * Code that polls with setImmediate never becomes idle, so it counts as idle after this many turns.
+ */
 const busyTurnsMax = 1_000;
 
 export class SubjectRuntime implements Environment {
@@ -94,7 +97,10 @@ export class SubjectRuntime implements Environment {
     if (this.failure !== undefined) throw this.failure.error;
   }
 
-  /** Cancels all outstanding work, so that a subject cannot outlive its path. */
+  /**
+   * Cancels all outstanding work, so that an instance cannot outlive the path that it was started
+   * for.
+   */
   close(): void {
     this.closed = true;
     for (const handle of this.immediates) this.clearImmediate(handle);
@@ -208,7 +214,7 @@ export class SubjectRuntime implements Environment {
     return this.horizon === Infinity ? this.clock.fireNext() : this.clock.fireNextBy(this.horizon);
   }
 
-  /** Work that needs no time to pass. */
+  /** Runs work that is due without advancing time. Returns false if there is none. */
   private runReady(): boolean {
     const { clock } = this;
     return this.immediates.size > 0 || (clock.hasTimers && clock.fireNextBy(this.now));
@@ -230,7 +236,7 @@ function isUsingFiles(): boolean {
   return process.getActiveResourcesInfo().some((name) => /^(FSReq|CloseReq)/.test(name));
 }
 
-/** fast-check takes tens of milliseconds to load, and most subjects never pause. */
+/** Loads fast-check lazily: that takes tens of milliseconds, and most bindings never pause. */
 function createScheduler(seed: number): FastCheck.Scheduler {
   const fc = createRequire(import.meta.url)('fast-check') as typeof FastCheck;
   return fc.sample(fc.scheduler(), { seed, numRuns: 1 })[0]!;

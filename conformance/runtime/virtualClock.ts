@@ -1,4 +1,7 @@
-/** One subject's virtual time, on a fake-timers clock that is never installed globally. */
+/**
+ * The virtual time of one instance under test, on a fake-timers clock that is never installed
+ * globally.
+ */
 import { AsyncResource } from 'node:async_hooks';
 import FakeTimers from '@sinonjs/fake-timers';
 
@@ -31,7 +34,7 @@ export class VirtualClock {
   }
 
   set(callback: () => void, ms: number, repeats: boolean): Handle {
-    // Like a real timer, it keeps the AsyncLocalStorage values of its creator.
+    // Like a real timer, a virtual timer inherits the AsyncLocalStorage values of its creator.
     const scope = new AsyncResource('VirtualTimer');
     const expire = (): void => {
       this.expired = () => scope.runInAsyncScope(callback);

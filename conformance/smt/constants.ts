@@ -1,5 +1,6 @@
-// Sets up evaluation for a choice of fixed and open constants. If no assumption gives an open constant a type, the
-// type is generalized from its value in the cfg.
+// Sets up evaluation for a choice of fixed and open constants. An open constant ranges over every
+// value that the assumptions allow. If no assumption gives it a type, the type is generalized from
+// its value in the cfg.
 
 import { TermReader } from '../engine/term.ts';
 import { declaredIn } from '../engine/write.ts';
@@ -37,7 +38,10 @@ const elementsOf = (samples: readonly Value[]): readonly Value[] =>
     each.kind === 'set' ? each.parts(maxListSize).map(({ value }) => value) : [],
   );
 
-/** Undefined for empty sets, and for functions, whose domain may or may not be meant to vary. */
+/**
+ * Infers a type from sample values. Returns undefined for empty sets, and for functions, whose
+ * domain may or may not be meant to vary.
+ */
 function generalize(samples: readonly Value[], atoms: Atoms): SetValue | undefined {
   if (samples.length === 0) return undefined;
   if (samples.every(({ kind }) => kind === 'set')) {
@@ -132,8 +136,9 @@ function isUnboundedSet(reader: TermReader, cfg: Cfg, name: string): boolean {
 }
 
 /**
- * Leaves out single strings and model values, which only serve as names. Of the overridden
- * definitions it returns only those that bound a set for TLC, since any other changes the design.
+ * The entries of the cfg that can be opened. Single strings and model values are left out, since
+ * they only serve as names. An overridden definition is included only if the override bounds a set
+ * for TLC, since any other override changes the design.
  */
 export function openableEntries(syntax: SpecSyntax, cfg: Cfg): string[] {
   const reader = new TermReader(syntax);
@@ -153,7 +158,7 @@ function atomsIn(value: Value | undefined): readonly string[] {
 
 export class Constants {
   readonly environment: Environment;
-  /** The open constants. */
+  /** The symbolic values of the open constants. */
   readonly values: ReadonlyMap<string, Value>;
   readonly assumptions: Expr;
   readonly scopes: readonly ConstantScope[];
@@ -213,11 +218,13 @@ export class Constants {
     return type;
   }
 
-  /** A proof without an assumption is also a proof with it. */
+  /**
+   * An untranslatable assumption is dropped. That is sound: a proof without it also holds with it.
+   */
   #assume(e: Evaluator, assumption: Closure): Expr {
     try {
       const { result, conditions } = e.definedness.collect(() => e.boolean(assumption));
-      // Where it is undefined, its arbitrary value must not rule out any constants.
+      // If the assumption is undefined, its arbitrary value must not rule out any constants.
       return implies(allOf(conditions.map(({ formula }) => formula)), result);
     } catch (error) {
       if (!(error instanceof Untranslatable)) throw error;

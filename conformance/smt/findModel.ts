@@ -1,6 +1,6 @@
-// Turns a satisfiable query into small TLA+ states, with few elements, short sequences and numbers near zero. The
-// solver is asked only for the values of its symbols at literal arguments, which all solvers print alike. Nothing
-// here is trusted: the engine confirms the states.
+// Turns a satisfiable query into small TLA+ states, with few elements, short sequences and numbers
+// near zero. The solver is asked only for the values of its symbols at literal arguments, which all
+// solvers print alike. The result is not trusted: the engine confirms the states.
 
 import { ValueTable } from '../value/table.ts';
 import type { TlaValue } from '../value/value.ts';
@@ -130,7 +130,7 @@ class ModelReader {
 const maxChecks = 300;
 const maxElements = 128;
 const maxComponents = 2000;
-/** The indexes to shrink where a domain is not known beforehand. */
+/** The indexes to shrink if a function's domain is not known in advance. */
 const firstIndexes = [0, 1, 2, 3];
 
 /** The expressions that determine the size of some values. */
@@ -159,7 +159,7 @@ class Sizes {
 
   #elements(set: SetValue): Value[] {
     const parts = set.parts(maxElements).filter(({ variables }) => variables.length === 0);
-    // The last elements go first, which leaves those that the cfg lists first.
+    // Try to remove the last elements first, so that those which the cfg lists first remain.
     for (const { guard } of parts.toReversed()) this.#note(this.memberships, guard);
     return parts.map(({ value }) => value);
   }
@@ -179,7 +179,7 @@ class Shrinker {
     readonly send: SendCommands,
   ) {}
 
-  /** Adds assertions that keep the query satisfiable. */
+  /** Shrinks the model by adding assertions, as long as the query stays satisfiable. */
   async shrink({ memberships, numbers }: Sizes): Promise<void> {
     await this.#prefer([...memberships], (each) => `(not ${this.script.textOf(each)})`);
     const large = await this.#prefer([...numbers], (each) => this.#within(each, 3n));
@@ -285,7 +285,7 @@ export async function findModel(
   await send(script.text);
   const answer = await checkSat(send);
   if (answer !== 'sat') return answer === 'unsat' ? answer : 'unknown';
-  // The solver may fail to find a model again.
+  // Read a model before shrinking, because the solver may fail to find one again.
   const first = await readModel(new ModelReader(script, send), subject);
   const shrinker = new Shrinker(script, send);
   for (const sizes of groups) await ifPossible(() => shrinker.shrink(sizes));

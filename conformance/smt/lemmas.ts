@@ -12,7 +12,7 @@ import type { SetValue, Value } from './symbolic/value.ts';
 import { Untranslatable, type Lemma } from './translation.ts';
 
 interface Constraint {
-  /** A variable or constant. */
+  /** The name of a variable or constant. */
   readonly name: string;
   readonly relation: string;
   readonly operand: Closure;
@@ -20,9 +20,9 @@ interface Constraint {
 
 export interface TypeFact {
   readonly name: string;
-  /** At least one of them holds. */
+  /** At least one of these constraints holds. */
   readonly alternatives: readonly Constraint[];
-  /** The lemma or assumption that has this conjunct. */
+  /** The lemma or assumption that contains this conjunct. */
   readonly source: Closure;
 }
 
@@ -39,7 +39,7 @@ function constraintsIn(names: Names, formula: Closure): readonly (Constraint | u
   return [{ name: term.name, relation, operand: operands[1]! }];
 }
 
-/** Equations come last, since they are more often lemmas than types. */
+/** Extracts the type facts. Equations come last, since they are more often lemmas than types. */
 export function typeFacts(names: Names, formulas: readonly Closure[]): readonly TypeFact[] {
   const facts = formulas.flatMap((source) =>
     names.conjuncts(source).flatMap((conjunct): TypeFact[] => {

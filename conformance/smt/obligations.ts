@@ -32,10 +32,10 @@ import {
   type Satisfiability,
 } from './translation.ts';
 
-// The initial predicate and the named actions of a spec, as branches that assign every variable.
+// One branch of the initial predicate or of an action, which assigns every variable.
 
 interface Step extends Branch {
-  /** Evaluated only to show a counterexample. */
+  /** The action's arguments, which are evaluated only to show a counterexample. */
   readonly args: () => readonly Value[];
 }
 
@@ -110,7 +110,7 @@ export function readActions(
     for (const { body, branch } of instances) visit(body, call, branch);
   };
 
-  // The conditions of a quantifier's set go to the first action within it.
+  // The definedness conditions of a quantifier's set are assigned to the first action within it.
   const pending: Condition[] = [];
   const check = <T>({ term }: Closure, evaluate: () => T): T => {
     const { result, conditions } = definedness.collect(() => located(term.span, evaluate));

@@ -17,7 +17,7 @@ import {
   type TranslationInput,
 } from './translation.ts';
 
-/** Runs with fresh size limits, and reports every refusal as `Untranslatable`. */
+/** Runs with fresh size limits, and converts every unsupported construct to `Untranslatable`. */
 function translating<T>(run: () => T): T {
   resetExpressions();
   try {
@@ -101,7 +101,9 @@ export function translate(input: TranslationInput): Translation {
   });
 }
 
-/** The entries of the cfg that are worth generalizing; none if `translate` refuses the cfg itself. */
+/**
+ * The entries of the cfg that are worth generalizing. Empty if the cfg itself is untranslatable.
+ */
 export function openableConstants(syntax: SpecSyntax, cfg: Cfg): string[] {
   try {
     return translating(() => openableEntries(syntax, cfg));

@@ -32,7 +32,7 @@ export interface Named {
 export interface ConstantScope {
   readonly name: string;
   readonly isOpen: boolean;
-  /** A definition whose override in the cfg was dropped. */
+  /** Whether this is a definition whose override in the cfg was dropped. */
   readonly isRestored?: boolean;
   /** The fixed value, or the values covered, such as "any integer". */
   readonly description: string;
@@ -76,14 +76,14 @@ export interface Obligation {
   /** A lemma or property. Undefined for the definedness of an action. */
   readonly goal?: string | undefined;
   readonly span: Span;
-  /** The obligation holds if all are unsatisfiable. Empty if simplification already proved it. */
+  /** The obligation holds if all queries are unsatisfiable. Empty if simplification proved it. */
   readonly queries: readonly Query[];
 }
 
 /** Guards against a vacuous proof. */
 export interface Satisfiability extends Named {
   readonly kind: 'assumptions' | 'init' | 'invariant' | 'action';
-  /** The check passes if any is satisfiable, so it fails if there is none. */
+  /** The check passes if any query is satisfiable, so it fails if there is none. */
   readonly queries: readonly Query[];
 }
 
