@@ -1,9 +1,11 @@
 /**
- * What ties a spec to code: how a model state becomes a code state and back, and which function is
- * which action. One binding serves replay, behaviours and validation.
+ * Defines a pure binding, which maps a spec to code: it converts between model states and code
+ * states, and assigns a function to each action. The same binding is used for replay and trace
+ * validation.
  *
- * Must hold: `actions` has exactly the spec's actions, and the view names each variable of the spec
- * that `hidden` does not name. Both are checked before anything runs (`checkBinding`).
+ * Invariants: `actions` has exactly the spec's actions, apart from the `ignored` ones, and the view
+ * has every spec variable that is not `hidden`. `checkBinding` and `checkView` verify this before
+ * replay starts.
  */
 import type { HistoryEvent } from '../history/operation.ts';
 import type { TlaValue } from '../value/value.ts';
@@ -14,10 +16,16 @@ export type { HistoryEvent } from '../history/operation.ts';
 export type Constants = Readonly<Record<string, TlaValue>>;
 export type ActionArguments = Readonly<Record<string, TlaValue>>;
 export type ModelState = Readonly<Record<string, TlaValue>>;
-/** A record of the code may be an interface, which has no index signature; replay refuses what is no value. */
+/**
+ * The spec's variables as the code reports them. `object` is allowed because an interface has no
+ * index signature; replay rejects anything that is not a TLA+ value.
+ */
 export type CodeView = Readonly<Record<string, TlaValue | object>>;
 
-/** Parameters may be narrowed by a binding (`{ r }: { r: string }`): arguments are the spec's. */
+/**
+ * Makes a function type bivariant, so that a binding can narrow its parameters to the spec's actual
+ * arguments, as in `{ r }: { r: string }`.
+ */
 export type Narrowable<F extends (...given: never[]) => unknown> = {
   narrowable(...given: Parameters<F>): ReturnType<F>;
 }['narrowable'];
@@ -144,7 +152,10 @@ type BindingErrorCode =
   | 'outcome'
   | 'unlabelled-step';
 
-/** Binding and spec do not fit together. Thrown before anything is replayed; `next` says what to do. */
+/**
+ * A binding does not match its spec. Thrown before replay starts; `next` tells the user how to fix
+ * it.
+ */
 export class BindingError extends Error {
   readonly code: BindingErrorCode;
   readonly next: string;
@@ -162,7 +173,7 @@ function list(names: Iterable<string>): string {
   return sorted.length === 0 ? '(none)' : sorted.join(', ');
 }
 
-/** What is checked of a binding, be its code pure or running. */
+/** The fields that are checked against the spec, common to pure and running bindings. */
 interface BoundNames {
   readonly name: string;
   readonly actions: Readonly<Record<string, unknown>>;
@@ -171,7 +182,10 @@ interface BoundNames {
   readonly ignored?: readonly string[];
 }
 
-/** Refuses a binding whose actions, choices or hidden variables are not the spec's. */
+/**
+ * Throws `BindingError` if the binding's actions, choices or hidden variables do not match the
+ * spec.
+ */
 export function checkBinding(
   binding: BoundNames,
   spec: { readonly actions: ReadonlySet<string>; readonly variables: readonly string[] },
@@ -222,8 +236,9 @@ export function checkBinding(
 }
 
 /**
- * An array is read as several states. Where its elements are none, and the whole array is one, the
- * code's state is an array, and that is said.
+ * Throws `BindingError` if the code's state is itself an array, because an array is interpreted as
+ * a list of states. That is the case when the whole array has a valid view and its first element
+ * does not.
  */
 export function refuseArrayState<S>(
   { name, hidden = [], view }: Pick<Binding<S>, 'name' | 'hidden' | 'view'>,
@@ -248,7 +263,9 @@ export function refuseArrayState<S>(
   );
 }
 
-/** Refuses a view that does not name exactly the spec's variables, less the hidden ones. */
+/**
+ * Throws `BindingError` unless the view has exactly the spec's variables, minus the hidden ones.
+ */
 export function checkView(
   binding: Pick<BoundNames, 'name' | 'hidden'>,
   variables: readonly string[],

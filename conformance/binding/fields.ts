@@ -1,4 +1,6 @@
-/** Checks the fields of a binding, since TypeScript does not run when one is loaded. */
+/**
+ * Validates the fields of a binding at run time, because bindings are loaded without type checking.
+ */
 import { UsageError } from '../sources/usageError.ts';
 import type { Binding } from './binding.ts';
 import type { RunningBinding } from './runningBinding.ts';
@@ -42,7 +44,10 @@ const runningFields = listing<RunningBinding<unknown>>()([
   'overlap',
 ]);
 
-/** Warnings rather than errors, because a binding may keep helpers of its own in fields. */
+/**
+ * Returns a warning for each unknown field. These are not errors, because a binding may store its
+ * own helpers in extra fields.
+ */
 export function unknownFields(binding: { readonly name: string }): string[] {
   const isRunning = 'observe' in binding && 'start' in binding;
   const [own, other] = isRunning ? [runningFields, pureFields] : [pureFields, runningFields];

@@ -1,7 +1,7 @@
 /**
  * A harness runs a whole system, such as a simulated cluster, for `bisim verify`. A binding is
  * compared with the model after every step. A harness only takes its schedule from the model and
- * brings its own checks, so it suits systems that batch, retry or take steps by themselves.
+ * has its own checks, so it suits systems that batch, retry or take steps on their own.
  */
 import type { TlaValue } from '../value/value.ts';
 
@@ -32,7 +32,7 @@ export interface Deviation {
 
 /** The outcome of one run of a {@link Harness}. */
 export interface HarnessRun {
-  /** Why the system is wrong. Absent if every check passed. */
+  /** Describes the check that failed. Absent if every check passed. */
   readonly failure?: string | undefined;
   /** The first step that the system did not take. Absent if it followed the whole behaviour. */
   readonly deviation?: Deviation | undefined;
@@ -52,11 +52,17 @@ export interface HarnessBudget {
 export interface Harness {
   /** Starts the system, steers it through the behaviour and checks it. */
   readonly follow?: (behaviour: ModelBehaviour, seed: number) => Promise<HarnessRun>;
-  /** Starts the system and checks it under a schedule of its own. Seeds are consecutive. */
+  /** Starts the system and checks it under its own schedule. Seeds are consecutive. */
   readonly run?: (seed: number) => Promise<HarnessRun>;
-  /** Runs with a deliberate fault, by description. Each must report a failure. */
+  /**
+   * Negative controls: runs with a deliberate fault, keyed by description. Each must report a
+   * failure.
+   */
   readonly controls: Readonly<Record<string, () => Promise<HarnessRun>>>;
-  /** Keys of `counts` whose sum must be positive. Otherwise the runs missed their purpose. */
+  /**
+   * Keys of `counts` whose sum over all runs must be positive, to show that the runs exercised
+   * them.
+   */
   readonly required?: readonly string[];
   /** The fraction of tours that the system must follow to their end. Default: 1. */
   readonly followedMin?: number;

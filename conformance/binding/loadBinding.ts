@@ -1,6 +1,6 @@
 /**
- * Finds the binding in a module: its one export that says which spec it binds and how its
- * actions run. Loaded fresh from the path given, which may be a patched copy.
+ * Loads a binding from a module, which must export exactly one. The module is loaded afresh from
+ * the given path, which may be a patched copy, as in mutation testing.
  */
 import { loadModule } from '../sources/loadModule.ts';
 import { UsageError } from '../sources/usageError.ts';
@@ -34,7 +34,7 @@ export function isRunning(value: unknown): value is AnyRunningBinding {
   );
 }
 
-/** The module's one binding, pure or running. */
+/** Loads the module's only binding, which may be pure or running. */
 export async function loadAnyBinding(
   path: string,
   cacheFolder?: string,
@@ -43,7 +43,7 @@ export async function loadAnyBinding(
   return (await loadExportedBinding(path, cacheFolder, timeoutMs)).binding;
 }
 
-/** The same, with the name under which it is exported. */
+/** Like `loadAnyBinding`, but also returns the name under which the binding is exported. */
 export async function loadExportedBinding(
   path: string,
   cacheFolder?: string,
@@ -66,7 +66,7 @@ export async function loadExportedBinding(
   );
 }
 
-/** What the module says of recordings alone; undefined where it does not. */
+/** Loads the module's `RecordedSpec`, or returns undefined if it exports none. */
 export async function loadRecordedSpec(
   path: string,
   cacheFolder: string,
@@ -74,7 +74,7 @@ export async function loadRecordedSpec(
   return Object.values(await loadModule(path, { cacheFolder })).find(isRecordedSpec);
 }
 
-/** The module's one pure binding. */
+/** Loads the module's only binding, which must be pure. */
 export async function loadBinding(path: string, cacheFolder?: string): Promise<AnyBinding> {
   const binding = await loadAnyBinding(path, cacheFolder);
   if (!isRunning(binding)) return binding;

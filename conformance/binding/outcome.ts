@@ -1,6 +1,7 @@
 /**
- * One call of a service that is several actions of the spec: accepted or refused, found or not. Both
- * actions are bound to one function, which says what the call came to.
+ * Supports calls that can perform any of several spec actions, such as accepted or refused, found
+ * or not found. All those actions are bound to one function, which returns the action that it
+ * performed.
  */
 const brand = Symbol.for('bisim.outcome');
 
@@ -15,7 +16,7 @@ export interface Outcome {
  */
 export const outcome = (action: string): Outcome => ({ [brand]: action });
 
-/** Its name; undefined for any other answer. */
+/** Returns the action name if the value was created by `outcome`, and undefined otherwise. */
 export function outcomeOf(answer: unknown): string | undefined {
   if (typeof answer !== 'object' || answer === null) return undefined;
   return (answer as Partial<Outcome>)[brand];

@@ -1,6 +1,6 @@
 /**
- * A binding for recordings alone: how they are to be read beside a spec, and no function of the code. What
- * must hold: only `bisim validate` takes one.
+ * A binding for trace validation only. It describes how recordings map to a spec, and has no
+ * functions to call, so only `bisim validate` accepts it.
  */
 import type { Binding, SpecSetting } from './binding.ts';
 

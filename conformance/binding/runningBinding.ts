@@ -1,7 +1,8 @@
 /**
- * A binding to code that runs: a service, a process, anything with its own state behind promises.
- * Paths are replayed from the start, step by step; after every step the subject is observed and must
- * show the model's state. The same binding serves replay, lock-step walks and validation.
+ * Defines a running binding, which maps a spec to stateful or asynchronous code, such as a service
+ * or a process. Each path is replayed from the initial state. After every step the system under
+ * test (the subject) is observed, and must match the model's state. The same binding is used for
+ * replay, lock-step walks and trace validation.
  */
 import type { HistoryEvent } from '../history/operation.ts';
 import type { Runtime, RuntimeOptions } from '../runtime/runtime.ts';
@@ -18,8 +19,10 @@ import type {
 type Awaitable<T> = T | Promise<T>;
 
 /**
- * Takes one step. `false` = not enabled, and nothing has changed; `outcome('Refuse')` = the call was that
- * action, which is bound to the same function; anything else = taken.
+ * Performs one step, and returns:
+ * - `false` if the action is disabled and nothing changed;
+ * - `outcome('Refuse')` if the call performed that action, which is bound to the same function;
+ * - any other value if the step was taken.
  */
 export type RunningAction<S> = Narrowable<
   (subject: S, args: ActionArguments, choice: unknown, constants: Constants) => Awaitable<unknown>
@@ -54,8 +57,8 @@ export interface RunningBinding<S> extends Pick<Binding<never>, SpecSetting | 'i
    */
   readonly deterministic?: boolean | RuntimeOptions;
   /**
-   * Whether enabled actions are also begun together. Their results and the final state must then
-   * match some order of them in the model. Default: true, unless the subject opens sockets.
+   * Whether enabled actions are also started concurrently. Their results and the final state must
+   * then match some order of them in the model. Default: true, unless the subject opens sockets.
    */
   readonly overlap?: boolean | OverlapOptions;
   /**

@@ -1,13 +1,17 @@
 /**
- * The one way to model-check: every command, `verify`, Vitest and the library call `checkModel`.
+ * The single entry point for model checking: every command, `verify`, Vitest and the library call
+ * `checkModel`.
  *
  * 1. Read the cfg (modelInput.ts), and return a cached result if there is one.
- * 2. Search with TLC (tlcSearch.ts). Where TLC cannot answer, ask the engine (fallback.ts).
- * 3. Confirm and explain a violation (counterexample.ts), or have the engine repeat an ok (crossCheck.ts).
+ * 2. Search with TLC (tlcSearch.ts). If TLC cannot decide, use the engine (fallback.ts).
+ * 3. Confirm and explain a violation (counterexample.ts), or cross-check a pass with the engine
+ *    (crossCheck.ts).
  * 4. Add the warnings (warnings.ts).
  *
- * Invariants: only finished verdicts are cached; a search that found no state is not a pass; a graph
- * or behaviours come only with the verdict ok.
+ * Invariants:
+ * - Only the verdicts of finished searches are cached.
+ * - A search that found no state is not a pass.
+ * - A graph or behaviours are returned only with the verdict ok.
  */
 import { randomUUID } from 'node:crypto';
 import type { StateGraph } from '../graph/graph.ts';
@@ -26,7 +30,7 @@ import { checkKey, readModelInput, type ModelFiles, type ModelInput } from './mo
 import { modelNotes } from './warnings.ts';
 
 export interface CheckOptions {
-  /** The user's own files, where a copy is checked. */
+  /** The user's original files, when a temporary copy is checked. Reports name these. */
   readonly named?: ModelFiles;
   readonly mode?: TlcOptions['mode'];
   /** Also return the state graph or, in a simulation, the behaviours, with named actions. */
@@ -34,15 +38,15 @@ export interface CheckOptions {
   /** Code will be checked against the output, so a model that is unfit for that throws `SpecError`. */
   readonly forReplay?: boolean;
   readonly workers?: number | 'auto';
-  /** Continue after a violated invariant, to find the other ones. */
+  /** Continue after an invariant is violated, to find further violations. */
   readonly continueAfter?: boolean;
   /** Overrides CHECK_DEADLOCK of the cfg. */
   readonly deadlock?: boolean;
-  /** `off` leaves the cfg's PROPERTIES out. */
+  /** When to check temporal properties. `off` skips the cfg's PROPERTIES. */
   readonly liveness?: 'default' | 'final' | 'off';
-  /** On unless false. */
+  /** Whether TLC collects action coverage. Default: true. */
   readonly coverage?: boolean;
-  /** A folder of checkpoints, and the minutes between them. A checkpoint found there is resumed. */
+  /** The checkpoint directory and the interval in minutes. An existing checkpoint is resumed. */
   readonly checkpoints?: { readonly folder: string; readonly minutes?: number };
   readonly timeoutMs: number;
   readonly memoryMb: number;
@@ -54,17 +58,26 @@ export interface CheckOptions {
   readonly cwd?: string;
   readonly environment?: Readonly<Record<string, string | undefined>>;
   readonly dataFiles?: ReadonlyMap<string, string>;
-  /** False: counterexamples keep their variables in spite of an ALIAS, so that they can be replayed. */
+  /**
+   * If false, the cfg's ALIAS is ignored, so that counterexamples have all variables and can be
+   * replayed.
+   */
   readonly alias?: boolean;
-  /** False: a failure is left as TLC reported it, without arguments, property names or locations. */
+  /**
+   * If false, a failure is returned as TLC reported it, without arguments, property names or
+   * locations.
+   */
   readonly explain?: boolean;
-  /** False: the engine is not asked to confirm TLC's result. `counterexamples`: it does not repeat an ok. */
+  /**
+   * If false, the engine does not confirm TLC's result. With `counterexamples`, it confirms
+   * violations but does not cross-check a pass.
+   */
   readonly secondOpinion?: boolean | 'counterexamples' | undefined;
-  /** The time limit of that search; by default a fifth of TLC's time. */
+  /** The time limit of the engine's cross-check. Default: a fifth of TLC's time. */
   readonly engineTimeoutMs?: number | undefined;
   /** For an edit loop: a violation that the engine finds quickly is reported without TLC. */
   readonly engineFirst?: boolean;
-  /** Without it nothing is cached. */
+  /** Results are cached only if this is set. */
   readonly cache?: Cache;
   readonly signal?: AbortSignal;
   readonly onProgress?: (progress: TlcProgress) => void;
@@ -78,7 +91,7 @@ export interface ModelCheck extends CheckOptions {
   readonly files: ModelFiles;
 }
 
-/** What a search found. Without `graph` and `traces` it is plain data. */
+/** The result of one search. Apart from `graph` and `traces`, it is plain data. */
 export interface Search extends Partial<ModelFacts> {
   readonly tlc: TlcResult;
   readonly graph?: StateGraph | undefined;
@@ -86,7 +99,7 @@ export interface Search extends Partial<ModelFacts> {
   /** Default: TLC. */
   readonly decidedBy?: 'tlc' | 'engine';
   readonly notes?: readonly string[];
-  /** What the user should do about an error, where it is known here. */
+  /** Advice for the user on how to fix an error, if any is known. */
   readonly next?: string;
 }
 
@@ -105,25 +118,25 @@ export interface ModelResult
   /** A cached graph is decoded again on every call. */
   readonly graph: () => StateGraph | undefined;
   readonly traces: readonly Trace[];
-  /** What the verdict does not cover. */
+  /** Caveats about what the verdict does not cover. */
   readonly notes: readonly string[];
-  /** TLC's warnings and the notes: what every entry point must show. */
+  /** TLC's warnings followed by the notes. Every entry point must show these. */
   readonly warnings: readonly string[];
-  /** Present where TLC found no error. */
+  /** The result of the engine's cross-check. Present if TLC found no error. */
   readonly secondOpinion?: SecondOpinion;
   readonly model: ModelInput;
   readonly jar: Jar;
   readonly cached: boolean;
-  /** Identifies the search in the cache keys of what is computed from it. */
+  /** Identifies this search in the cache keys of derived results. */
   readonly key: string;
 }
 
-/** What the steps of one check share. */
+/** The state shared by all phases of one check. */
 export interface CheckContext {
   readonly options: ModelCheck;
-  /** With the cfg as the options change it. */
+  /** The model, with the options applied to its cfg. */
   readonly model: ModelInput;
-  /** With the cfg as the user wrote it. */
+  /** The model with its cfg as the user wrote it. */
   readonly written: ModelInput;
   readonly jar: Jar;
 }
@@ -169,17 +182,21 @@ export async function checkModel(files: ModelFiles, given: CheckOptions): Promis
     model: written,
     jar,
     cached: cached !== undefined,
-    // Another run may have another graph, and so has everything that is computed from it.
+    // An unrepeatable search gets a unique key, because another run may produce a different graph
+    // and different derived results.
     key: results.isUsable(found) ? results.key : randomUUID(),
   };
 }
 
-/** Whether `checkModel` would answer without a search. */
+/** Whether `checkModel` would return a cached result. */
 export async function isCached(files: ModelFiles, options: CheckOptions): Promise<boolean> {
   return (await new ResultCache(await contextOf(files, options)).search()) !== undefined;
 }
 
-/** A spec that cannot be evaluated is the user's to correct; reaching a limit decides nothing. */
+/**
+ * Maps a verdict to an exit category. A spec that cannot be evaluated is a usage error, and
+ * reaching a limit is inconclusive.
+ */
 export function exitOf(
   verdict: TlcVerdict,
   kind: string | null | undefined,
@@ -206,7 +223,7 @@ async function contextOf(named: ModelFiles, given: CheckOptions): Promise<CheckC
   return { options: { ...given, files }, model: withOptions(written, given, jar), written, jar };
 }
 
-/** The cfg keeps its text unless an option changes it. */
+/** Applies the options to the cfg. Its original text is preserved unless an option changes it. */
 function withOptions(model: ModelInput, o: CheckOptions, jar: Jar): ModelInput {
   const { alias, postcondition, ...rest } = model.cfg;
   const cfg = {
@@ -238,10 +255,16 @@ async function crossChecked(
   });
 }
 
-/** For an action property that is no definition of its own, TLC reports a location. */
+/**
+ * TLC reports a source location instead of a name for an action property that has no definition of
+ * its own.
+ */
 const isLocation = (property: string): boolean => /^line \d+, col \d+ /.test(property);
 
-/** TLC does not say which temporal property is violated, but the cfg may have only one. */
+/**
+ * Names the violated temporal property. TLC does not report which one it is, so this works only if
+ * the cfg has a single property; otherwise the message lists the candidates.
+ */
 function withProperty(tlc: TlcResult, { cfg }: ModelInput): TlcResult {
   const [property, ...others] = cfg.properties;
   const { kind, property: reported } = tlc;
@@ -253,7 +276,10 @@ function withProperty(tlc: TlcResult, { cfg }: ModelInput): TlcResult {
   return { ...tlc, message };
 }
 
-/** A search, its graph and the engine's opinions on it are separate entries, since the budgets of those vary. */
+/**
+ * Caches a search. Its result, its graph and the engine's cross-checks are separate entries,
+ * because cross-checks can have different time budgets.
+ */
 class ResultCache {
   readonly key: string;
   readonly #context: CheckContext;
@@ -267,7 +293,10 @@ class ResultCache {
     this.#cache = isRepeatable && o.output !== 'traces' ? o.cache : undefined;
   }
 
-  /** The files that the engine may have read are not in the key. */
+  /**
+   * A result of the engine cannot be reused, because the key does not cover the data files that it
+   * may have read.
+   */
   isUsable({ decidedBy }: Search): boolean {
     return this.#context.model.chance === undefined && decidedBy !== 'engine';
   }
@@ -283,7 +312,7 @@ class ResultCache {
 
   async putSearch({ graph, ...found }: Search): Promise<void> {
     const isFinished = found.tlc.verdict === 'ok' || found.tlc.verdict === 'violation';
-    // The engine did not evaluate this lasso, and a later check may want that.
+    // The engine did not confirm this lasso, and a later check may require that confirmation.
     if (found.tlc.kind === 'liveness' && this.#context.options.secondOpinion === false) return;
     if (!this.#cache || !isFinished || !this.isUsable(found) || !this.#isUnedited()) return;
     if (graph)
@@ -306,12 +335,15 @@ class ResultCache {
     return cacheKey([this.key, name]);
   }
 
-  /** If a file changed during the search, it is unknown which of its texts was checked. */
+  /** If a file changed during the search, it is unknown which version was checked. */
   #isUnedited(): boolean {
     return isStill(this.key, () => this.#keyOf(readModelInput(this.#context.options.files)));
   }
 
-  /** Covers the options that change the verdict or what is shown of it; limits alone do not. */
+  /**
+   * The key covers the options that affect the verdict or its presentation, but not the resource
+   * limits.
+   */
   #keyOf(model: ModelInput): string {
     const { options: o, jar } = this.#context;
     const { mode = 'check', output, forReplay, workers = 1, continueAfter, deadlock, liveness } = o;
@@ -331,7 +363,10 @@ class ResultCache {
   }
 }
 
-/** The verdict on a graph that was asked for. One without edges fails, because it can test nothing. */
+/**
+ * Returns the verdict of a search that was run to produce a graph. A graph without edges fails,
+ * because it cannot test anything.
+ */
 export function graphVerdict(
   tlc: TlcResult,
   graph: StateGraph | undefined,

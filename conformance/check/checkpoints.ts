@@ -1,6 +1,10 @@
 /**
- * A folder of TLC's checkpoints that outlives the run. Invariants: only the same spec, cfg and jar resume a
- * checkpoint; two runs never write to one folder; other files in it are left alone.
+ * Manages a directory of TLC checkpoints that outlives the run.
+ *
+ * Invariants:
+ * - A checkpoint is resumed only with the same spec, cfg and jar.
+ * - Two runs never write to the same directory at once.
+ * - Other files in the directory are never touched.
  */
 import { readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -9,19 +13,21 @@ import type { TlcVerdict } from '../tlc/result.ts';
 import type { Checkpoints } from '../tlc/flags.ts';
 import { outFolder } from './outFolder.ts';
 
-/** TLC's own interval. */
+/** TLC's default checkpoint interval. */
 const minutesDefault = 30;
 const factsName = 'bisim-checkpoint.json';
 const lockStaleMs = 30_000;
 
 interface OpenCheckpoints {
   readonly flags: Checkpoints;
-  /** A finished search needs no checkpoint. */
+  /** Deletes the checkpoints if the verdict shows that the search finished. */
   ended(verdict: TlcVerdict): Promise<void>;
   release(): Promise<void>;
 }
 
-/** `minutes` absent: the folder must hold a checkpoint to resume. */
+/**
+ * Locks the directory. If `minutes` is undefined, it must already contain a checkpoint to resume.
+ */
 export async function openCheckpoints(o: {
   folder: string;
   minutes: number | undefined;
@@ -36,7 +42,7 @@ export async function openCheckpoints(o: {
     if (recover === undefined && minutes === undefined) {
       throw new UsageError(
         'no-checkpoint',
-        `${folder} holds no checkpoint to go on from`,
+        `${folder} has no checkpoint to resume`,
         'Correct --recover, or add --checkpoint MINUTES to begin a search that writes them there.',
       );
     }
@@ -71,7 +77,8 @@ async function requireFolder(folder: string): Promise<void> {
 
 async function locked(folder: string): Promise<() => Promise<void>> {
   try {
-    // Importing it installs signal handlers, which would end a server that imports the toolkit.
+    // Imported lazily, because it installs signal handlers that would terminate a server that
+    // imports the toolkit.
     const { lock } = await import('proper-lockfile');
     return await lock(folder, { stale: lockStaleMs });
   } catch (cause) {
@@ -85,7 +92,10 @@ async function locked(folder: string): Promise<() => Promise<void>> {
   }
 }
 
-/** TLC makes a folder named by the time for each run: YY-MM-DD-HH-MM-SS, with milliseconds in 1.8. */
+/**
+ * Lists the directories of earlier runs, oldest first. TLC names them YY-MM-DD-HH-MM-SS, with
+ * milliseconds in 1.8.
+ */
 async function runFolders(folder: string): Promise<string[]> {
   const entries = await readdir(folder, { withFileTypes: true });
   return entries
@@ -94,7 +104,7 @@ async function runFolders(folder: string): Promise<string[]> {
     .sort();
 }
 
-/** The newest run that got as far as a checkpoint. */
+/** Returns the directory of the latest run that wrote a checkpoint. */
 async function newest(folder: string, key: string): Promise<string | undefined> {
   for (const run of (await runFolders(folder)).reverse()) {
     const names = await readdir(run);

@@ -1,8 +1,11 @@
 /**
- * Confirms counterexamples where TLC is known to err. In simulations, and under SYMMETRY or VIEW, it reports
- * temporal properties that hold of the very behaviour it shows. It also omits the state in which an
- * invariant is false, if another step from the previous state cannot be evaluated. TLC itself judges the
- * claim, on the steps shown alone; a claim that fails is reported as doubtful, with the reason.
+ * Confirms counterexamples in the cases where TLC is known to be wrong. In simulations, and under
+ * SYMMETRY or VIEW, TLC can report a violation of a temporal property that actually holds on the
+ * behaviour it prints. It also omits the state that violates an invariant if another step from the
+ * previous state cannot be evaluated.
+ *
+ * TLC is run again on just the steps of the counterexample. A violation that is not confirmed is
+ * reported as `doubtful`, with the reason.
  */
 import { isStackOverflow, isForTlc } from '../engine/refused.ts';
 import { budgetOf, within } from '../engine/value/budget.ts';
@@ -19,22 +22,25 @@ import { askTlc, type AskOptions, type Query } from '../spec/tlcQuery.ts';
 import type { TlcResult, TlcTraceStep } from '../tlc/result.ts';
 import { ValueError } from '../value/valueError.ts';
 
-/** Longer traces are trusted: TLC would take long to read them. */
+/** Longer traces are trusted without confirmation, because TLC would be slow to parse them. */
 const stepsMax = 1_000;
-/** States of all behaviours of a simulation; beyond, only the one that TLC shows is judged. */
+/**
+ * Limit on the total states of a simulation's behaviours. Above it, only the reported
+ * counterexample is rechecked.
+ */
 const walkStatesMax = 5_000;
 const lassoAllowance = { timeoutMs: 5_000, memoryMb: 256 };
 
-/** The result of a simulation without its temporal properties. */
+/** The result of repeating a simulation without its temporal properties. */
 export interface WalksAgain {
   readonly tlc: TlcResult;
   readonly walks: readonly Walk[];
 }
 
 export type ConfirmOptions = AskOptions & {
-  /** The engine is not asked. */
+  /** Skips the confirmation by the engine. */
   readonly isTlcOnly?: boolean;
-  /** Random behaviours were searched: this generates the same ones again. */
+  /** Set for a simulation: generates the same random behaviours again. */
   readonly walksAgain?: () => Promise<WalksAgain>;
 };
 
@@ -84,7 +90,10 @@ async function withEvaluatedLasso(
   return { ...tlc, verdict: 'unknown', kind: 'disagreement', message };
 }
 
-/** The same random behaviours once more, for TLC ends at its first claim; then all of them are judged. */
+/**
+ * Rechecks all behaviours of a simulation. They had to be generated again, because TLC stops at the
+ * first violation that it reports.
+ */
 async function judgedWalks(
   tlc: TlcResult,
   o: ConfirmOptions,
@@ -96,13 +105,13 @@ async function judgedWalks(
   const found = await judged(tlc, o, again.walks);
   if (found.kind !== 'doubtful') return found;
   const warning =
-    'TLC claimed in its simulation that a temporal property is violated; asked about these behaviours again, it finds that all hold';
+    'TLC reported a violated temporal property in its simulation, but all properties hold when it rechecks the same behaviours';
   return { ...again.tlc, warnings: [...again.tlc.warnings, warning] };
 }
 
 /**
- * TLC searches all the steps shown once more, without merging states, so a counterexample that it finds
- * then is real.
+ * Has TLC check the given walks again without merging states, so that any counterexample it then
+ * finds is real.
  */
 async function judged(
   tlc: TlcResult,
@@ -142,7 +151,7 @@ function doubtful(tlc: TlcResult, { cfg, walksAgain }: ConfirmOptions, why: stri
   return { ...tlc, verdict: 'unknown', kind: 'doubtful', message };
 }
 
-/** The state in which the property is false, where TLC has not shown it. */
+/** Appends the state that violates the property, if TLC omitted it from the trace. */
 async function withLastState(tlc: TlcResult, o: ConfirmOptions): Promise<TlcResult> {
   const { property, kind, trace = [], message = '' } = tlc;
   const behaviour = behavioursAlong([{ trace }]);
@@ -157,7 +166,10 @@ async function withLastState(tlc: TlcResult, o: ConfirmOptions): Promise<TlcResu
   return { ...tlc, message: `${message}\n${missing}`.trim() };
 }
 
-/** Asks for the successor that violates the invariant: TLC prints it while it judges it. */
+/**
+ * Finds the successor that violates the invariant, by having TLC print the state as it evaluates
+ * the invariant.
+ */
 async function stateAfter(
   { state }: TlcTraceStep,
   invariant: string,
@@ -178,7 +190,10 @@ async function stateAfter(
   return { state: Object.fromEntries(variables.map((name, at) => [name, values[at] ?? ''])) };
 }
 
-/** What the cfg says the behaviours are, where the spec has one of the usual forms. */
+/**
+ * Returns the Init, Next and fairness that the cfg selects, or undefined if the spec has an unusual
+ * form.
+ */
 export async function specOf(o: ConfirmOptions): Promise<BehaviourSpec | undefined> {
   try {
     const syntax = await loadSyntax(o);
@@ -198,9 +213,10 @@ export function walkOf(trace: Trace): Walk {
 export type Walk = Pick<TlcResult, 'trace' | 'lasso'>;
 
 /**
- * Defines `BisimSpec`, which takes only the steps of these walks, in any order, may stop anywhere, and has
- * the fairness given; so what TLC says of it is true of the walks. `BisimOwn` holds where the steps are
- * the spec's. Undefined: a state cannot be read.
+ * Builds a query that defines `BisimSpec`. That spec takes only the steps of these walks, in any
+ * order, may stop anywhere, and has the given fairness, so TLC's verdict on it applies to the
+ * walks. `BisimOwn` holds if the original spec allows those steps. Returns undefined if a state
+ * cannot be parsed.
  */
 export function behavioursAlong(
   walks: readonly Walk[],
@@ -237,7 +253,7 @@ class Steps {
 
   constructor(private readonly variables: readonly string[]) {}
 
-  /** False: a state cannot be read. */
+  /** Adds a walk. Returns false if one of its states cannot be parsed. */
   add({ trace = [], lasso }: Walk): boolean {
     const read = readStates(trace, this.variables);
     if (read === undefined) return false;

@@ -1,5 +1,6 @@
-// Has the engine repeat a search in which TLC found no error. Both have had bugs that hide violations,
-// and they share no evaluation code, so a difference between them is never reported as ok.
+// Has the engine repeat a search in which TLC found no error. Both have had bugs that hide
+// violations, and they share no evaluation code, so a disagreement between them is never reported
+// as ok.
 
 import { exploreInTurns, type Explored } from '../engine/explore.ts';
 import { loadProgram } from '../engine/loadProgram.ts';
@@ -28,11 +29,11 @@ import { foundOf, type Found } from './safety.ts';
 import { withTlcInputs } from './tlcInputs.ts';
 
 export type SafeResult = Pick<TlcResult, 'distinct' | 'generated' | 'seconds' | 'workers'> & {
-  /** Where TLC's graph is at hand, the states themselves are compared. */
+  /** If TLC's graph is available, the states themselves are compared, not only their number. */
   readonly graph?: StateGraph | undefined;
 };
 
-/** What replaces TLC's verdict. */
+/** The fields that replace TLC's verdict when the engine disagrees. */
 export type Disagreement = Pick<TlcReading, 'verdict' | 'kind' | 'property' | 'message' | 'trace'>;
 
 export interface CrossCheckResult {
@@ -42,13 +43,16 @@ export interface CrossCheckResult {
 
 export interface EngineResult {
   readonly opinion: SecondOpinion;
-  /** Present where the search ended by itself. */
+  /** Present if the engine's search ran to its end. */
   readonly explored?: Explored;
 }
 
-/** Of TLC's time. */
+/** The engine's default time budget, as a fraction of TLC's time. */
 const budgetShare = 0.2;
-/** A model of so few steps takes milliseconds: its result should not depend on the machine's load. */
+/**
+ * A model with at most this many steps takes milliseconds. It gets a generous minimum budget, so
+ * that its result does not depend on the machine's load.
+ */
 const smallSteps = 10_000;
 const smallBudgetMs = 5_000;
 
@@ -63,7 +67,10 @@ const isUnsupported = (error: unknown): error is Error =>
   error instanceof SpecError ||
   error instanceof ValueError;
 
-/** Searches for at most `asked.timeoutMs`, and compares the result with TLC's count of states. */
+/**
+ * Searches with the engine until the request's timeout, and compares the result with TLC's number
+ * of states.
+ */
 export async function compareWithTlc(
   tlcDistinct: number,
   asked: TlcAsked,
@@ -78,7 +85,8 @@ export async function compareWithTlc(
   try {
     const text = cfgText(asked.cfg);
     const { checkDeadlock = true, view, symmetry } = parseCfg(text);
-    // The count may then depend on which state of a class is found first.
+    // Under VIEW or SYMMETRY, the count may depend on which of the equivalent states is found
+    // first.
     mergesStates = (view ?? symmetry) !== undefined;
     const program = await loadProgram({ ...asked, cfgText: text });
     const onProgress = (count: number): void => void (distinct = count);
@@ -125,7 +133,8 @@ export async function compareWithTlc(
     if (error instanceof LimitReached) return { opinion: { status: 'partial', distinct } };
     if (!(error instanceof EvaluationError))
       return { opinion: { status: 'unavailable', distinct, reason: error.message } };
-    // Other errors are no evidence: TLC evaluates functions and sets more lazily than the engine.
+    // Only a failed assertion counts as a disagreement. Other errors may occur just because TLC
+    // evaluates functions and sets more lazily than the engine.
     const status = error instanceof AssertFailed ? 'disagreed' : 'unavailable';
     return { opinion: { status, distinct, reason: `the engine stops at ${error.message}` } };
   }
@@ -142,7 +151,7 @@ export async function secondOpinion(
   return { opinion, disagreement: await explainDisagreement(result, tlc, asked) };
 }
 
-/** The engine reads the same copy of the spec as TLC did. */
+/** Cross-checks TLC's pass. The engine reads the same copy of the spec as TLC did. */
 export function crossCheck(
   tlc: SafeResult,
   { options, model, jar }: CheckContext,
@@ -160,8 +169,7 @@ export function crossCheck(
   });
 }
 
-// Explains a disagreement between the engine and TLC's "no error". It is a violation where TLC, given
-// the engine's counterexample, accepts each step and finds the property false. Otherwise it is inconclusive.
+// The time limit for locating the cause of a disagreement.
 
 const explainingMsMax = 120_000;
 
@@ -184,6 +192,7 @@ export async function isConfirmed(
   return judged.kind === 'invariant' || judged.kind === 'action-property';
 }
 
+/** A disagreement is a violation if TLC confirms the engine's counterexample, else inconclusive. */
 async function explainDisagreement(
   { opinion, explored }: EngineResult,
   { distinct }: SafeResult,

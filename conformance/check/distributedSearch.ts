@@ -1,6 +1,7 @@
 /**
- * A search by TLC's server and its workers. The server of 2.18 skips some checks of ASSUMEs, the cfg and
- * the initial states, so a local run does those first. It never checks PROPERTIES, so they are refused.
+ * Runs a distributed search with TLC's server and workers. The server of TLC 2.18 skips some checks
+ * of ASSUMEs, the cfg and the initial states, so a local run does those first. It never checks
+ * PROPERTIES, so a cfg that has any is rejected.
  */
 import { UsageError } from '../sources/usageError.ts';
 import { behaviourSpec } from '../spec/behaviourSpec.ts';
@@ -13,7 +14,10 @@ import { runDistributed, type Distribution } from '../tlc/distributed.ts';
 import type { TlcResult, TlcTraceStep } from '../tlc/result.ts';
 import { runTlc, type TlcOptions } from '../tlc/run.ts';
 
-/** The way to a violation is searched for as long as the search itself took, but not less. */
+/**
+ * The local search for a full counterexample may take as long as the distributed search did, and at
+ * least this long.
+ */
 const wholeMsMin = 60_000;
 
 export function distributedSearch(d: Distribution): (o: TlcOptions) => Promise<TlcResult> {
@@ -34,7 +38,7 @@ export function distributedSearch(d: Distribution): (o: TlcOptions) => Promise<T
     if (found.verdict !== 'violation') return found;
     const wholeMsMax = Math.max(wholeMsMin, found.seconds * 1000);
     d.onNews?.(
-      `found a violation; searching for the way to it, ${Math.round(wholeMsMax / 1000)} s at most`,
+      `found a violation; searching for its full trace, ${Math.round(wholeMsMax / 1000)} s at most`,
     );
     return retrace(found, cfg, { ...quiet, deadlock, wholeMsMax });
   };
@@ -49,12 +53,13 @@ function refuseProperties({ properties }: Cfg): void {
   );
 }
 
-/** Following a few states takes longer only if TLC is stuck. */
+/** The time limit for rechecking the last few states, which is reached only if TLC hangs. */
 const endMsMax = 600_000;
 
 /**
- * The server shows only the last two states of a counterexample, and not what is violated. The model is
- * therefore searched again locally for `wholeMsMax`; failing that, TLC follows the states shown.
+ * Reconstructs a counterexample. The server reports only its last two states, and not the violated
+ * property. The model is therefore searched again locally, within a time limit. If that finds
+ * nothing, TLC rechecks just the reported states to identify the property.
  */
 export async function retrace(
   found: TlcResult,
@@ -81,7 +86,9 @@ export async function retrace(
   return merged(found, { ...end, trace: headless(end.trace) }, lost);
 }
 
-/** The first state shown is not an initial state, and must not be labelled as one. */
+/**
+ * Relabels the first step of a truncated trace, so that it is not mistaken for an initial state.
+ */
 function headless(trace: TlcResult['trace']): readonly TlcTraceStep[] {
   const [first, ...rest] = trace ?? [];
   return first === undefined
@@ -90,7 +97,7 @@ function headless(trace: TlcResult['trace']): readonly TlcTraceStep[] {
 }
 
 const lost =
-  'TLC’s server shows no more than the end of a behaviour; without --distributed it is whole.';
+  'TLC’s server reports only the end of a behaviour; omit --distributed for the full trace.';
 
 function without(found: TlcResult): TlcResult {
   const message = `${found.message ?? ''} ${lost}`.trim();
@@ -105,7 +112,9 @@ function merged(found: TlcResult, again: TlcResult, remark: string): TlcResult {
   return { ...found, verdict, ...part, message: `${message} ${remark}`.trim() };
 }
 
-/** The name of the next-state relation, which a SPECIFICATION hides. */
+/**
+ * Returns the name of the next-state relation, extracting it from the SPECIFICATION if necessary.
+ */
 async function nextOf(cfg: Cfg, o: TlcOptions): Promise<string> {
   if (cfg.next !== undefined) return cfg.next;
   const syntax = await loadSyntax(o);

@@ -1,5 +1,6 @@
-// Finds the expression on which the engine and TLC diverge, for the error that reports a disagreement. It
-// changes no verdict and stays within its limits; where it finds no expression it says why.
+// Finds the expression on which the engine and TLC diverge, for the message that reports their
+// disagreement. It never changes a verdict and stays within the given limits. If it finds no
+// expression, the message gives the reason.
 
 import { falseAssumption, type Program } from '../engine/program.ts';
 import type { Explored } from '../engine/explore.ts';
@@ -27,7 +28,7 @@ import { ValueError } from '../value/valueError.ts';
 import { searchWithOutput } from './tlcSearch.ts';
 
 export interface EngineSearch {
-  /** An oracle too. */
+  /** Must be compiled with `isOracle`. */
   readonly program: Program;
   readonly explored: Pick<Explored, 'trace'>;
 }
@@ -38,10 +39,10 @@ export interface TlcSaid extends Partial<Counterexample> {
   readonly location?: TlcLocation | null | undefined;
 }
 
-/** What TLC was asked: it may be asked for its graph. */
+/** The options of the TLC run, which may be repeated to obtain the state graph. */
 export type TlcAsked = GraphOptions & Limits;
 
-/** Of a graph that is worth waiting for. */
+/** Larger graphs take too long to build and compare. */
 const statesMax = 200_000;
 const expressionLengthMax = 100;
 const stateLengthMax = 400;
@@ -57,19 +58,19 @@ export async function partingText(
   const { kind, location, verdict, distinct } = said;
   if ((kind === 'assume' || kind === 'assert') && location) {
     const place = `${location.file}:${location.line}:${location.column}`;
-    return `They part at ${place}: TLC finds it false, the engine does not.`;
+    return `They diverge at ${place}: TLC finds it false, the engine does not.`;
   }
   try {
     const engine = await searched();
     const parting = await partingOf(engine, said, asked);
     if (parting !== undefined) return await told(parting, engine.program, asked);
     return verdict === 'ok' && distinct > statesMax
-      ? `The expression is looked for in models of up to ${grouped(statesMax)} states: try smaller constants.`
-      : "No expression is found: asked state by state, the engine says what TLC's result shows.";
+      ? `The diverging expression is located only in models of up to ${grouped(statesMax)} states: try smaller constants.`
+      : "No diverging expression was found: state by state, the engine agrees with TLC's result.";
   } catch (error) {
     const isOfInput = [SpecError, ValueError, GraphError].some((each) => error instanceof each);
     if (!isOfInput && !isForTlc(error)) throw error;
-    return `The search for the expression ends early: ${(error as Error).message}`;
+    return `The search for the diverging expression stopped early: ${(error as Error).message}`;
   }
 }
 
@@ -113,10 +114,10 @@ async function told(parting: Parting, program: Program, asked: TlcAsked): Promis
     return `  ${words[i]} ${cut(values.join(', '), stateLengthMax)}`;
   });
   const place = `${at.module}.tla:${at.line}:${at.column}`;
-  return [`They part at ${place}, \`${expression}\`: ${parting.how}.`, ...states].join('\n');
+  return [`They diverge at ${place}, \`${expression}\`: ${parting.how}.`, ...states].join('\n');
 }
 
-/** Or the specification that holds it. */
+/** Returns the location of the initial predicate, or of the specification that contains it. */
 async function initialPredicate(asked: TlcAsked): Promise<Span> {
   const { init, specification } = parseCfg(cfgText(asked.cfg));
   const syntax = await loadSyntax(asked);

@@ -1,4 +1,7 @@
-/** Checks a model that the TLC at hand cannot run. What the engine cannot check either is inconclusive. */
+/**
+ * Checks a model with the engine when the installed TLC cannot. If the engine cannot check it
+ * either, the result is inconclusive.
+ */
 import { relative } from 'node:path';
 import { linesOf, WriteDenied } from '../engine/host/dataFiles.ts';
 import type { Host } from '../engine/host/host.ts';
@@ -122,7 +125,10 @@ function hostNotes({ files, notes, hasExited }: Host, o: ModelCheck): string[] {
   ];
 }
 
-/** `reason` says why TLC does not decide. */
+/**
+ * Checks the model with the engine alone. `reason` explains why TLC cannot, and appears in the
+ * notes.
+ */
 export async function engineCheck(
   o: ModelCheck,
   { model: { cfg, cfgText }, jar }: CheckContext,
@@ -134,7 +140,7 @@ export async function engineCheck(
   try {
     refuseOtherSearches(o);
     const source = { ...o.files, jar: { ...o.jar, jar: jar.path } };
-    // Only this cfg knows its lines.
+    // Validate the cfg here, because only this parse of it has the line numbers for error messages.
     checkCfg(cfg, await loadSyntax(source));
     model = await load(o, cfgText);
     outcome = await search(model, o, cfg.checkDeadlock ?? true);
@@ -165,7 +171,7 @@ export async function engineCheck(
   };
 }
 
-/** Shows counterexamples through the cfg's ALIAS. A failure to do so never changes the verdict. */
+/** Applies the cfg's ALIAS to the counterexamples. A failure to do so never changes the verdict. */
 export async function withAlias(
   tlc: TlcResult,
   o: ModelCheck,

@@ -1,4 +1,7 @@
-/** Makes TLC's failures readable. Nothing here changes a verdict. */
+/**
+ * Adds detail to TLC's failures: the arguments of steps and the locations of errors. Nothing here
+ * changes a verdict.
+ */
 import type { Cfg } from '../spec/cfg.ts';
 import { readBehaviour, type SpecBehaviour } from '../spec/declarations.ts';
 import { messagesRead } from '../spec/messagesRead.ts';
@@ -16,7 +19,10 @@ export interface Named {
   readonly parameterNames?: ParameterNames;
 }
 
-/** Each takes a run of TLC: the other violations of a run that went on keep TLC's labels. */
+/**
+ * Limits how many further violations get arguments on their steps, because each costs a TLC run.
+ * The rest keep TLC's labels.
+ */
 const furtherNamedMax = 8;
 
 /** Adds arguments to the steps of counterexamples, if the spec's Next can be split into actions. */
@@ -50,7 +56,10 @@ export async function namedTrace(
 
 type Step = Pick<TlcTraceStep, 'action' | 'args'>;
 
-/** The labels are then complete, and TLC need not be asked. */
+/**
+ * If no action in these steps has parameters, TLC's labels are already complete and no extra run is
+ * needed.
+ */
 function takesNoArguments({ actions }: SpecBehaviour, steps: readonly Step[]): boolean {
   const without = new Set(actions.filter(({ params }) => params.length === 0).map((a) => a.name));
   return steps.every(({ action }) => action !== undefined && without.has(action));
@@ -67,7 +76,10 @@ function withNoArguments(tlc: TlcResult): TlcResult {
   };
 }
 
-/** A user who waits longer would rather have the error as it is. */
+/**
+ * The time limit of the extra TLC run. Beyond it, the user is better served by the error without a
+ * location.
+ */
 const askMsMax = 60_000;
 
 /**
@@ -99,7 +111,8 @@ export async function locateEvaluationError(
   const rows = readStates([last], variables);
   if (rows === undefined) return found;
   const next = isSimulation ? (await specOf({ ...o, cfg }))?.next.name : undefined;
-  // A Next without a name would be copied here, and reported with a location in the query.
+  // An unnamed Next would be copied into the generated query, and errors would point there instead
+  // of into the spec.
   const step = /^\w+$/.test(next ?? '') ? next : `UNCHANGED <<${variables.join(', ')}>>`;
   const definitions = [
     `BisimInit == ${stateFormula(variables, rows.states[0]!)}`,
@@ -116,7 +129,10 @@ export async function locateEvaluationError(
   return { ...found, location: again.location, message: fuller(found.message, again.message) };
 }
 
-/** A depth-first search says that an invariant failed, and not why. */
+/**
+ * Appends the cause to the message of a depth-first search, which reports only that an invariant
+ * failed.
+ */
 function fuller(first = '', second = ''): string {
   return /^Evaluating [^\n]+ failed\.$/.test(first) ? `${first}\n${second}` : first;
 }

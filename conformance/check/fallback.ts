@@ -1,8 +1,8 @@
 /**
- * Chooses who decides. The rule: TLC searches first, and whenever it cannot run or evaluate the model,
- * the engine is asked. An error in the spec stays an error, because the engine meets it too; where only
- * TLC stops, the result says that the engine decided and quotes TLC. Limits and failures of the machine
- * are not retried.
+ * Chooses whether TLC or the engine decides a model. TLC searches first, and the engine takes over
+ * whenever TLC cannot run or evaluate the model. An error in the spec remains an error, because the
+ * engine hits it too. If only TLC fails, the result states that the engine decided, and quotes
+ * TLC's error. Exceeded limits and failures of the machine are not retried.
  */
 import { readFileSync } from 'node:fs';
 import { formatCfg, namesIn } from '../spec/cfg.ts';
@@ -15,9 +15,12 @@ import { silentReader, withTlcInputs } from './tlcInputs.ts';
 import { tlcSearch } from './tlcSearch.ts';
 import { refuseEmpty } from './warnings.ts';
 
-/** Behaviours are simulated where a model is too large to search, so the engine only gets a short try. */
+/**
+ * Simulation is used for models that are too large to search, so the engine gets only a short
+ * attempt at them.
+ */
 const simulatedModelMs = 10_000;
-/** A safe model still waits for TLC afterwards. */
+/** Kept small, because a safe model must still be checked by TLC afterwards. */
 const engineFirstLimits = { timeoutMs: 5_000, memoryMb: 512 };
 const reasonCharsMax = 200;
 
@@ -61,7 +64,8 @@ async function byEither(context: CheckContext): Promise<Search> {
   const engine = await byEngine(context, reasonOf(found.tlc, jar.version));
   const isDecided = engine.tlc.verdict === 'ok' || engine.tlc.verdict === 'violation';
   if (isDecided) return withOutput(engine, context);
-  // Neither decides: report the one that got further, or the engine if TLC lacks an operator.
+  // Neither reached a verdict. Report the one that got further, or the engine if TLC lacks an
+  // operator.
   const isFurther = o.output !== 'traces' && engine.tlc.generated > generated;
   const hasRun = engine.notes?.length !== 0;
   if (o.signal?.aborted || isFurther || (hasRun && verdict === 'unknown' && !o.output))
@@ -85,7 +89,10 @@ async function byEngine(context: CheckContext, reason: string): Promise<Search> 
   return { tlc: refuseEmpty(tlc, model), notes, decidedBy: 'engine' };
 }
 
-/** What this TLC would refuse, or silently get wrong. */
+/**
+ * Describes a feature of the model that this TLC version would reject or silently get wrong, if
+ * there is one.
+ */
 function knownGap({ options, model, jar }: CheckContext): string | undefined {
   const lacking = sectionList.find(
     ({ field, needsRolling, isOptional }) =>
@@ -109,7 +116,10 @@ function reasonOf({ kind, message = '' }: TlcResult, version: string): string {
   return `TLC ${version} stopped with an error (${shown})`;
 }
 
-/** Only TLC builds graphs and behaviours. It does so without the properties, which the engine has checked. */
+/**
+ * Adds the requested graph or behaviours to the engine's result. Only TLC can build them, so it
+ * runs without the properties, which the engine has already checked.
+ */
 async function withOutput(engine: Search, context: CheckContext): Promise<Search> {
   const { options, model } = context;
   if (engine.tlc.verdict !== 'ok' || options.output === undefined) return engine;
@@ -137,7 +147,10 @@ async function withOutput(engine: Search, context: CheckContext): Promise<Search
   return { ...built, ...engine, tlc: { ...built.tlc, warnings } };
 }
 
-/** For a run with Java overrides, where the engine cannot take over. */
+/**
+ * Warns that a data file may have been read as empty. This applies with Java overrides, where the
+ * engine cannot take over.
+ */
 function withReadWarning(tlc: TlcResult, { model, jar }: CheckContext): TlcResult {
   const reader = tlc.verdict === 'ok' ? silentReader(model, jar) : undefined;
   if (reader === undefined) return tlc;

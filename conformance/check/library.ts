@@ -1,4 +1,7 @@
-/** The library's functions that model-check, in the form in which they were released. */
+/**
+ * The public model-checking functions, which wrap `checkModel` and preserve their released
+ * signatures.
+ */
 import { assertSpecExists } from '../spec/contentKey.ts';
 import type { GraphOptions, GraphResult, SimulationResult } from '../spec/graphOf.ts';
 import type { SimulateMode } from '../tlc/flags.ts';

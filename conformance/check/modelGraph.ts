@@ -1,7 +1,10 @@
 /**
- * The graph or behaviours that code is checked against: from `checkModel`, or from a recording where there
- * is no Java. Invariants: a model that fails or was not finished is never replayed, and a recording of
- * another spec is refused.
+ * Provides the state graph or behaviours that code is checked against. They come from `checkModel`,
+ * or from a recorded graph if Java is not installed.
+ *
+ * Invariants:
+ * - A model that fails or was not searched completely is never replayed.
+ * - A recording of a different spec or cfg is rejected.
  */
 import { readFile } from 'node:fs/promises';
 import { relative } from 'node:path';
@@ -43,14 +46,14 @@ import { cfgWarnings } from './warnings.ts';
 
 /** A model's actions and constants, as plain data. */
 export interface ModelFacts {
-  /** By constant: its value as TLA+ text. */
+  /** The value of each constant, as TLA+ text. */
   readonly constants: Readonly<Record<string, string>>;
   readonly parameterNames: ParameterNames;
   readonly boundedLeaves: boolean;
   readonly warnings?: readonly string[];
 }
 
-/** The part of a `ModelResult` that crosses threads, and that a recording stores. */
+/** The part of a `ModelResult` that is passed between threads and stored in a recording. */
 export interface ModelCheckResult
   extends
     ModelFacts,
@@ -58,7 +61,7 @@ export interface ModelCheckResult
       TlcResult,
       'verdict' | 'kind' | 'property' | 'distinct' | 'generated' | 'depth' | 'seconds'
     > {
-  /** What went wrong, with the counterexample, as text. */
+  /** The failure and its counterexample, as text. */
   readonly message?: string;
   readonly shown?: ShownBehaviour;
 }
@@ -66,16 +69,16 @@ export interface ModelCheckResult
 export interface Exploration {
   readonly source: 'tlc' | 'recording' | 'none';
   readonly cached: boolean;
-  /** Identifies the graph in the cache keys of what is computed from it. */
+  /** Identifies the graph in the cache keys of derived results. */
   readonly key: string;
   readonly facts?: ModelCheckResult;
   readonly decidedBy?: ModelResult['decidedBy'];
   readonly secondOpinion?: SecondOpinion | undefined;
-  /** Why there is no verdict, although the model was searched. */
+  /** The error that prevented a verdict, if the model was searched. */
   readonly error?: TaskError | undefined;
-  /** Why there are no facts. */
+  /** The reason that the model was not checked, when `facts` is absent. */
   readonly missing?: string;
-  /** There is a recording, but of another spec or cfg. */
+  /** Set if a recording exists but was made from a different spec or cfg. */
   readonly isStale?: true;
   graph(): Promise<StateGraph | undefined>;
 }
@@ -93,7 +96,7 @@ export interface GraphSettings {
   readonly timeoutMs: number;
   readonly memoryMb: number;
   readonly seed: number;
-  /** The folder of cached results. */
+  /** The directory of the result cache. */
   readonly cache: string;
   readonly signal: AbortSignal;
   readonly onDetail?: (text: string) => void;
@@ -106,11 +109,16 @@ export interface ModelGraph extends Pick<Exploration, 'key' | 'cached'> {
   readonly source: 'tlc' | 'recording';
 }
 
-/** Below this many successors, Java's optimizing compiler costs TLC more than it gains. */
+/**
+ * Below this many generated states, Java's optimizing compiler costs TLC more time than it saves.
+ */
 const tinyMax = 150_000;
 const progressMs = 200;
 
-/** Undefined where there is no Java, which is no failure: recorded graphs are replayed. */
+/**
+ * Locates TLC. Returns undefined if Java is not installed, which is not an error: recorded graphs
+ * are replayed instead.
+ */
 export async function tlcIfAny(
   jar: string | undefined,
   signal?: AbortSignal,
@@ -143,7 +151,7 @@ function checkOptions(o: Omit<GraphSettings, 'seed'>): CheckOptions {
   };
 }
 
-/** The files and settings of a model that models.json lists. */
+/** Returns the files and settings of a model that is listed in models.json. */
 export function projectModel({
   model,
   context,
@@ -158,7 +166,10 @@ export function projectModel({
   ];
 }
 
-/** `none` is for tasks that follow the model's own; `complete` gives the engine the model's whole time limit. */
+/**
+ * How long the engine may cross-check TLC. `none` is for tasks that run after the model's own
+ * check, `brief` uses the default budget, and `complete` allows the model's whole time limit.
+ */
 type Opinion = 'none' | 'brief' | 'complete';
 
 function projectCheck(o: Exploring, opinion: Opinion): [SpecFiles, CheckOptions] {
@@ -176,7 +187,7 @@ function projectCheck(o: Exploring, opinion: Opinion): [SpecFiles, CheckOptions]
   return [files, options];
 }
 
-/** Checks a model that models.json lists. */
+/** Checks a model that is listed in models.json. */
 export async function explore(o: Exploring, opinion: Opinion = 'none'): Promise<Exploration> {
   const { model, context } = o;
   const [files, options] = projectCheck(o, opinion);
@@ -187,13 +198,17 @@ export async function explore(o: Exploring, opinion: Opinion = 'none'): Promise<
   const result = await checkModel(files, options);
   const isRecorded = context.record && opinion !== 'none' && result.distinct <= recordedStatesMax;
   const graph = isRecorded ? result.graph() : undefined;
-  // The notes are not stored: those that follow from the cfg are computed when a recording is read.
+  // The notes are not stored. Those that depend on the cfg are recomputed when the recording is
+  // read.
   if (graph)
     await writeRecording(model, summaryOf({ ...result, warnings: result.tlc.warnings }), graph);
   return explorationOf(files, result);
 }
 
-/** Whether the engine may kill this model's mutants: one that misjudges the unchanged model would kill them all. */
+/**
+ * Whether the engine agrees with TLC on the unmutated model. Only then may it kill this model's
+ * mutants, because an engine that wrongly rejects the model would kill them all.
+ */
 export async function engineAgrees(o: Exploring): Promise<boolean> {
   const check = projectCheck(o, 'complete');
   if (o.context.tlc === undefined || !(await isCached(...check))) return false;
@@ -227,7 +242,7 @@ export async function modelGraph(files: SpecFiles, o: GraphSettings): Promise<Mo
   throw failure(files, facts, ["the model's graph", next]);
 }
 
-/** Random behaviours of a model that passes on them; there is at least one. */
+/** Generates at least one random behaviour. Throws if the model fails on any of them. */
 export async function modelBehaviours(
   files: SpecFiles,
   o: GraphSettings,
@@ -243,7 +258,10 @@ export async function modelBehaviours(
   ]);
 }
 
-/** A spec that violates its own properties is no measure for code. */
+/**
+ * Builds the error for a model that did not pass. Code cannot be checked against a spec that
+ * violates its own properties.
+ */
 function failure(
   { name, module, cfg }: SpecFiles,
   { verdict, kind, message }: ModelCheckResult,
@@ -347,6 +365,6 @@ async function recorded(files: SpecFiles): Promise<Exploration> {
 export const isRepeatable = ({ closure, cfg }: Model): boolean =>
   unrepeatable(closure.files, readCfgText(cfg)) === undefined;
 
-/** Whether the modules and the cfg are what they were when the project was read. */
+/** Whether the modules and the cfg are unchanged since the project was loaded. */
 export const isUnedited = (root: string, { hash, closure, cfg }: Model): boolean =>
   isStill(hash, () => modelHash(root, closure, cfg));

@@ -1,4 +1,4 @@
-/** A model's files as they are read before any JVM starts, and the cache keys of their content. */
+/** Reads a model's files before any JVM starts, and computes cache keys from their content. */
 import { readFileSync, statSync } from 'node:fs';
 import { basename } from 'node:path';
 import { unrepeatable } from '../sources/repeatable.ts';
@@ -21,23 +21,26 @@ export interface ModelFiles {
   /** Path of a .cfg, or its text. */
   readonly cfg: string;
   readonly libraryPaths: readonly string[];
-  /** Texts that replace modules of the same name, as in a mutant. */
+  /** Module texts that replace the files of the same name, as in a mutant. */
   readonly modules?: readonly GeneratedModule[];
-  /** The names of a binding's actions, which decide how Next is split. */
+  /** The names of a binding's actions, which determine how Next is split into actions. */
   readonly bound?: readonly string[];
 }
 
 export interface ModelInput {
   readonly files: ModelFiles;
-  /** Absolute paths of the module and all it may extend, sorted. */
+  /** Absolute paths of the module and all modules that it may import, sorted. */
   readonly closure: readonly string[];
   readonly cfgText: string;
   /** Empty if there is a `cfgError`. */
   readonly cfg: Cfg;
   readonly cfgError?: SpecError;
-  /** The operator through which another run may reach another verdict. */
+  /**
+   * The operator, if any, that can make another run reach a different verdict, such as a random
+   * choice.
+   */
   readonly chance: string | undefined;
-  /** Parts of the cfg that TLC silently ignores. */
+  /** Warnings about parts of the cfg that TLC silently ignores. */
   readonly warnings: readonly string[];
 }
 
@@ -55,7 +58,7 @@ export function readModelInput(files: ModelFiles): ModelInput {
   }
 }
 
-/** TLC's integers have 32 bits; what it makes of more is a NumberFormatException. */
+/** TLC's integers have 32 bits, and a larger literal crashes it with a NumberFormatException. */
 function refuseLargeNumbers(cfg: Cfg, path: string): void {
   for (const { name, value } of cfg.constants) {
     const numbers = value.replace(/"(?:[^"\\]|\\.)*"/g, '').match(/(?<!\w)-?\d+(?!\w)/g) ?? [];
@@ -72,29 +75,37 @@ function refuseLargeNumbers(cfg: Cfg, path: string): void {
   }
 }
 
-/** TLC passes such a cfg in silence (measured): a misspelt name, or the cfg of another spec. */
+/**
+ * Warns of constants that the cfg sets but the spec never mentions, which suggests a typo or the
+ * cfg of another spec. TLC was observed to accept them silently.
+ */
 function otherConstants(cfg: Cfg, files: ModelFiles, closure: readonly string[]): string[] {
   const texts = closure
     .filter((path) => statSync(path).size <= specBytesMax)
     .map((path) => readFileSync(path, 'utf8'));
   const words = new Set(texts.flatMap((text) => text.match(/\w+/g) ?? []));
-  // `|` of CONSTANT _|_ is no word, and `Queue!Size` is two.
+  // Names are not always single words: an operator such as `_|_` has none, and `Queue!Size` has
+  // two.
   const isMentioned = (part: string): boolean =>
     /^\w+$/.test(part) ? words.has(part) : texts.some((text) => text.includes(part));
   const unknown = cfg.constants.filter(({ name }) => !name.split('!').every(isMentioned));
-  // Model values that only the cfg uses change nothing; a cfg of which the spec knows nothing is not its own.
+  // Model values that only the cfg uses are harmless, unless the spec mentions none of the cfg's
+  // constants, in which case the cfg belongs to another spec.
   const isOfSpec = unknown.length < cfg.constants.length;
   const strange = unknown.filter((each) => !isOfSpec || !isOwnModelValue(each));
   if (strange.length === 0) return [];
   const names = strange.map(({ name }) => name).join(', ');
   const never = `${basename(cfgName(files.cfg))} sets ${names}, which ${basename(files.module)} never mentions`;
-  return [`${never}: TLC takes no notice of that`];
+  return [`${never}: TLC ignores that`];
 }
 
 const contentOf = (closure: readonly string[]): (string | Buffer)[] =>
   closure.flatMap((path) => [basename(path), readFileSync(path)]);
 
-/** Covers everything that can change a verdict or what is shown with it, including this toolkit. */
+/**
+ * The cache key of a check. It covers everything that can change the verdict or its presentation,
+ * including this toolkit.
+ */
 export function checkKey(
   { files, closure, cfgText }: ModelInput,
   jar: Jar,
@@ -105,16 +116,20 @@ export function checkKey(
     hashRooms('tlc', 'spec', 'value', 'graph', 'engine', 'model', 'check'),
     jar.sha256,
     basename(files.module),
-    // Messages name the cfg's file.
+    // The cfg's file name is included because it appears in messages.
     JSON.stringify([options, files.modules, files.bound, basename(cfgName(files.cfg))]),
     cfgText,
     ...contentOf(closure),
   ]);
 }
 
-/** Covers everything that a checkpoint depends on. Users store checkpoints, so the key must stay stable. */
+/**
+ * The key of a checkpoint, which covers everything that the checkpoint depends on. Users store
+ * checkpoints, so the key must stay stable across releases.
+ */
 export function searchKey({ files, closure, cfgText, cfg }: ModelInput, jar: Jar): string {
-  // Older checkpoints of several workers may lack behaviours that a temporal property needs.
+  // A newer key version invalidates older multi-worker checkpoints, which may lack behaviours that
+  // a temporal property needs.
   const form = cfg.properties.length > 0 ? 'search-2' : 'search';
   return cacheKey([form, jar.sha256, basename(files.module), cfgText, ...contentOf(closure)]);
 }

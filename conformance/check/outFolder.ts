@@ -1,4 +1,4 @@
-/** Creates an output folder that the user named, unless it exists. */
+/** Creates an output directory that the user named, unless it already exists. */
 import { stat } from 'node:fs/promises';
 import { UsageError } from '../sources/usageError.ts';
 import { EnvironmentError } from '../tlc/environmentError.ts';
@@ -8,11 +8,12 @@ export async function outFolder(path: string): Promise<void> {
   const found = await stat(path).catch(() => undefined);
   if (found?.isDirectory()) return;
   const next = 'Name another folder, one that can be written.';
-  if (found !== undefined) throw new UsageError('no-folder', `${path} is no folder`, next);
+  if (found !== undefined) throw new UsageError('no-folder', `${path} is not a folder`, next);
   try {
     makeFolder(path);
   } catch (cause) {
-    // On a read-only disk Node says ENOENT of a folder to be made (measured on 20): its code is no guide.
+    // The error code is unreliable here: on a read-only disk, Node 20 reports ENOENT for the new
+    // directory.
     const message = `the folder ${path} cannot be made: ${(cause as Error).message}`;
     throw new EnvironmentError('disk', message, next, cause);
   }

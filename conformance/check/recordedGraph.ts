@@ -1,6 +1,7 @@
 /**
- * Recorded graphs, in recorded/<model>.graph beside the spec, let replay run where there is no Java. A
- * recording has the hash of its spec and cfg, and the result of the run of TLC that made it.
+ * Reads and writes recorded state graphs, which let replay run without Java. They are stored in
+ * recorded/<model>.graph next to the spec. A recording contains the hash of its spec and cfg, and
+ * the result of the TLC run that produced it.
  */
 import { dirname, join } from 'node:path';
 import { z } from 'zod';
@@ -12,7 +13,7 @@ import { UsageError } from '../sources/usageError.ts';
 import { writeAtomically } from '../sources/writeAtomically.ts';
 import type { ModelCheckResult } from './modelGraph.ts';
 
-/** Models beyond this are not recorded: recordings are committed. */
+/** Larger models are not recorded, because recordings are committed to version control. */
 export const recordedStatesMax = 50_000;
 
 const magic = Buffer.from('bisimr1\n');
@@ -35,7 +36,7 @@ const headerSchema = z.object({
 interface Recording {
   readonly hash: string;
   readonly facts: ModelCheckResult;
-  /** As `decodeGraph` reads it. */
+  /** The encoded graph, for `decodeGraph`. */
   readonly graph: Uint8Array;
 }
 
@@ -49,7 +50,7 @@ export function readRecording(path: string, bytes: Buffer): Recording {
   try {
     const header = headerSchema.parse(JSON.parse(bytes.toString('utf8', magic.length, end)));
     const graph = bytes.subarray(end + 1);
-    // Only the graph has a checksum, and some callers use the facts without decoding it.
+    // Only the graph has a checksum, and some callers use the header without decoding the graph.
     if (recordingHeader(graph).hash !== header.hash) throw new Error('it has two hashes');
     return { ...header, graph };
   } catch (cause) {
@@ -60,10 +61,12 @@ export function readRecording(path: string, bytes: Buffer): Recording {
 function damaged(path: string, cause?: unknown): UsageError {
   const next =
     'Take the file from version control again, or run bisim verify --record where there is Java.';
-  return new UsageError('bad-recording', `${path} is no recording of a graph`, next, cause);
+  return new UsageError('bad-recording', `${path} is not a recorded graph`, next, cause);
 }
 
-/** The seconds are left out, so that equal graphs are equal files. */
+/**
+ * Writes a recording. The run time is stored as 0, so that equal graphs produce identical files.
+ */
 export async function writeRecording(
   model: Model,
   facts: ModelCheckResult,

@@ -1,5 +1,5 @@
-// The engine's quick verdict on a model's safety, for edit loops. It claims nothing about temporal properties,
-// and whatever it cannot evaluate is left to TLC.
+// Checks a model's safety properties quickly with the engine, for edit loops such as watch mode.
+// Temporal properties, and anything that the engine cannot evaluate, are left to TLC.
 
 import { cfgName, cfgText as cfgTextOf } from '../tlc/cfgText.ts';
 import { exploreInTurns, type Explored } from '../engine/explore.ts';
@@ -26,11 +26,11 @@ export type Found = Pick<TlcResult, 'kind' | 'property' | 'message' | 'trace'> &
 
 export interface Safety {
   readonly found?: Found;
-  /** The search that found it. */
+  /** The engine's search that produced `found`. */
   readonly search?: EngineSearch;
-  /** Why only TLC can decide. */
+  /** The reason that the engine left the model to TLC. Set when `found` is absent. */
   readonly left?: string;
-  /** Properties that TLC alone judges. */
+  /** The temporal properties, which only TLC checks. */
   readonly temporal: readonly string[];
   /** Under a VIEW or SYMMETRY, the number of states may depend on the search order. */
   readonly mergesStates?: boolean;
@@ -38,10 +38,10 @@ export interface Safety {
 
 interface SafetyOptions extends Limits {
   readonly files: ModelFiles;
-  /** As the cfg says, if not given. */
+  /** Whether to check for deadlock. If undefined, the cfg decides. */
   readonly deadlock: boolean | undefined;
   readonly jar: JarOptions | undefined;
-  /** The cfg's PROPERTIES are left out. */
+  /** Skips the cfg's PROPERTIES. */
   readonly isWithoutProperties?: boolean;
 }
 
@@ -74,7 +74,10 @@ export async function safetyOf({ files, deadlock, jar, ...o }: SafetyOptions): P
   }
 }
 
-/** The program must be an oracle, which names the action of each step. */
+/**
+ * Converts the engine's search result to the form of TLC's. The program must be compiled with
+ * `isOracle`, so that it can name the action of each step.
+ */
 export function foundOf(program: Program, explored: Explored): Found {
   const { verdict, property, trace, distinct, generated, depth } = explored;
   const counts = { distinct, generated, depth };
@@ -102,7 +105,10 @@ function stepOf(
     : { action: step.action, args: step.args.map(textOf), state };
 }
 
-/** The error to print if the engine and TLC differ. The search order or a limit never counts as a difference. */
+/**
+ * Returns an error message if the engine and TLC disagree. Differences that are caused by the
+ * search order or by a limit do not count.
+ */
 export async function differenceOf(
   safety: Safety,
   run: CheckRun,
@@ -112,7 +118,7 @@ export async function differenceOf(
   const { search } = safety;
   if (engine === undefined || search === undefined) return undefined;
   return [
-    `error: the engine and TLC differ on ${run.cfg}: ${engine}, says the engine; ${tlc}, says TLC.`,
+    `error: the engine and TLC differ on ${run.cfg}: the engine finds ${engine}, TLC finds ${tlc}.`,
     await partingText(() => search, run, asked),
     nextStep('disagreement'),
   ].join('\n');
@@ -121,17 +127,20 @@ export async function differenceOf(
 const findingOf = ({ property, kind }: Partial<Pick<CheckRun, 'property' | 'kind'>>): string =>
   property ?? kind ?? 'no violation';
 
-/** TLC may have no verdict. Steps are not compared: TLC counts some more than once. */
+/**
+ * Returns what each checker found if they disagree, and undefined if they agree or either has no
+ * verdict. Step counts are not compared, because TLC counts some steps more than once.
+ */
 function wordsOf(
   { found, mergesStates = false }: Safety,
   run: CheckRun,
 ): readonly [engine: string, tlc: string] | undefined {
   if (found === undefined || (run.verdict !== 'ok' && run.verdict !== 'violation'))
     return undefined;
-  // TLC looks at temporal properties before it has all states, and ends there.
+  // TLC checks temporal properties before it has found all states, and stops at a violation.
   if (run.kind === 'liveness') return undefined;
   if (run.verdict !== found.verdict) return [findingOf(found), findingOf(run)];
-  // A search that ends at a violation has not seen all states.
+  // State counts are comparable only after a complete search that did not merge states.
   if (run.verdict !== 'ok' || mergesStates || run.distinct === found.distinct) return undefined;
   return [`${grouped(found.distinct)} distinct states`, grouped(run.distinct)];
 }

@@ -1,7 +1,8 @@
 /**
- * Supplies TLC with inputs that it cannot obtain itself: environment variables, which need Java code
- * of the CommunityModules; TLCGet("config"), which needs TLC 1.8; and data files, because TLC runs in
- * a temporary folder. Where an input cannot be determined from the text, TLC stops when it needs it.
+ * Supplies TLC with inputs that it cannot obtain itself: environment variables, which need the Java
+ * code of the CommunityModules; TLCGet("config"), which needs TLC 1.8; and data files, because TLC
+ * runs in a temporary directory. If an input cannot be determined from the spec's text, TLC fails
+ * when it needs that input.
  */
 import { statSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
@@ -15,12 +16,18 @@ import { moduleTexts } from '../tlc/stringOrder/specOrder.ts';
 import type { ModelCheck } from './checkModel.ts';
 import type { ModelInput } from './modelInput.ts';
 
-/** The lookbehind excludes a string that is only the end of a computed name. */
+/**
+ * Matches the uses of an environment variable by name. The lookbehind excludes a string that is
+ * only the suffix of a computed name.
+ */
 const environmentUse =
   /\bIOEnv \. (\w+)|\bIOEnv \[ "(\w+)" \]|(?<=(?:\b(?:IF|CASE|ASSUME)|==|=>|\/\\|\\\/|\[\]|[(~]) )"(\w+)" \\(?:not)?in DOMAIN IOEnv\b/g;
 const configUse = /(?<![\w!])TLCGet\("config"\)\.(mode|worker)\b/g;
 
-/** A file that is missing from TLC's temporary folder looks empty to these, and an empty log passes. */
+/**
+ * Operators, by module, that read a missing file as empty. That is dangerous in TLC's temporary
+ * directory, because an empty log passes.
+ */
 const silentReaders = new Map([
   ['CSV', ['CSVRead', 'CSVRecords']],
   ['IOUtils', ['Deserialize']],
@@ -34,7 +41,10 @@ export const silentReader = (
 
 type Variables = readonly (readonly [name: string, value: string])[];
 
-/** The variables that the spec names and that are set; undefined if it may read others too. */
+/**
+ * Returns the environment variables that the spec names and that are set, or undefined if it may
+ * read others too.
+ */
 function namedVariables(
   code: string,
   { environment = process.env }: ModelCheck,
@@ -61,7 +71,10 @@ function withEnvironment(ioUtils: string, variables: Variables): string {
   );
 }
 
-/** Keeps every column, on which the meaning of a bulleted list depends. */
+/**
+ * Substitutes the values of TLCGet("config"). Columns are preserved, because the meaning of a
+ * bulleted list depends on them.
+ */
 function withConfig(text: string, { mode, workers = 1 }: ModelCheck): string {
   if (workers === 'auto') return text;
   const name = typeof mode === 'object' && 'simulate' in mode ? '"simulate"' : '"bfs"';
@@ -70,7 +83,10 @@ function withConfig(text: string, { mode, workers = 1 }: ModelCheck): string {
   );
 }
 
-/** Relative paths are looked up in the working directory, as by TLC, and then beside the spec. */
+/**
+ * Relative paths are resolved against the working directory, as TLC does, and then against the
+ * spec's directory.
+ */
 export const dataFolders = ({
   cwd = process.cwd(),
   files,
@@ -85,7 +101,10 @@ function isFile(path: string): boolean {
   }
 }
 
-/** Never a path that leaves TLC's folder, or a file that TLC would load as code. */
+/**
+ * Selects the data files to copy into TLC's directory. It excludes paths that leave that directory,
+ * and files that TLC would load as code.
+ */
 function dataFiles(
   names: readonly string[],
   o: ModelCheck,
@@ -110,7 +129,10 @@ function dataFiles(
   return files;
 }
 
-/** Calls `check` with options under which TLC has the inputs, perhaps on a temporary copy of the spec. */
+/**
+ * Calls `check` with options that give TLC its inputs, which may require a temporary copy of the
+ * spec.
+ */
 export async function withTlcInputs<T>(
   o: ModelCheck,
   { cfgText, jar }: { readonly cfgText: string; readonly jar: Jar },

@@ -1,4 +1,7 @@
-/** One search by TLC, with or without its graph or behaviours, and what makes its result readable. */
+/**
+ * Runs one TLC search, optionally producing the graph or behaviours, and then confirms and explains
+ * any failure.
+ */
 import { constantValues } from '../engine/constantValues.ts';
 import { readDot } from '../graph/readDot.ts';
 import { assertComplete, type StateGraph } from '../graph/graph.ts';
@@ -33,7 +36,8 @@ export async function tlcSearch(context: CheckContext): Promise<Search> {
   if (o.signal?.aborted) return found;
   const mistake = tlc.kind === 'config' ? await cfgMistake(context) : undefined;
   if (mistake) return { tlc: { ...tlc, message: mistake.message }, next: mistake.next };
-  // A distributed search finds its counterexample by another search, and may know only its end.
+  // A distributed search is not confirmed: its counterexample already comes from a second search,
+  // and may be truncated.
   const confirmed = tlc.verdict === 'violation' && !o.run ? await confirm(found, context) : found;
   if (o.explain === false) return confirmed;
   const { onProgress: _, ...quiet } = tlcOptions(context);
@@ -95,7 +99,8 @@ async function search(run: TlcOptions, context: CheckContext): Promise<Search> {
     const found = await searchWithOutput(run, forReplay);
     return { ...found, tlc: { ...found.tlc, traceFiles: [] } };
   } catch (error) {
-    // Only the cfg as it was read from its file knows the lines.
+    // Prefer the error from the cfg as parsed from its file, because only that one has line
+    // numbers.
     const mayBeCfg = error instanceof SpecError && error.code !== 'parse';
     throw (mayBeCfg && (await cfgMistake(context))) || error;
   }
@@ -115,9 +120,10 @@ async function cfgMistake({ options: o, model }: CheckContext): Promise<SpecErro
 }
 
 /**
- * Up to 2.18, TLC misses violated temporal properties where several workers search: one may add a
- * state to the behaviour graph before another has added its predecessor. Such a TLC is restarted with
- * one worker once it reports a temporal formula.
+ * Runs a search that is sound for temporal properties. Up to 2.18, TLC can miss their violations
+ * with several workers, because one worker may add a state to the behaviour graph before another
+ * has added its predecessor. Such a TLC is restarted with one worker as soon as it reports a
+ * temporal formula.
  */
 async function temporalSearch(o: TlcOptions): Promise<TlcResult> {
   if ((o.workers ?? 1) === 1 || typeof o.mode === 'object') return runTlc(o);
@@ -129,8 +135,9 @@ async function temporalSearch(o: TlcOptions): Promise<TlcResult> {
 }
 
 /**
- * The graph, or the behaviours of a simulation. Steps get their arguments from a generated module.
- * Where that fails, the unchanged spec decides, and its steps have the names that TLC gives them.
+ * Runs a search that produces the graph, or the behaviours of a simulation. A generated wrapper
+ * module labels the steps with their arguments. If that fails, the unmodified spec is searched, and
+ * its steps keep TLC's labels.
  */
 export async function searchWithOutput(
   o: GraphOptions & TlcOptions,
@@ -161,7 +168,7 @@ async function namedSearch(o: GraphOptions & TlcOptions, forReplay: boolean): Pr
 
 function unfitForReplay(found: Search, why: string | undefined): Search {
   if (why === undefined || found.graph === undefined) return found;
-  const warning = `this graph is to be looked at, no code can be held to it: ${why}`;
+  const warning = `this graph can be viewed, but code cannot be checked against it: ${why}`;
   return { ...found, tlc: { ...found.tlc, warnings: [...found.tlc.warnings, warning] } };
 }
 
@@ -196,8 +203,9 @@ async function plainSearch(o: TlcOptions): Promise<Search> {
 }
 
 /**
- * TLC ends a simulation at the first temporal property that it believes violated, mostly wrongly. The
- * same seed gives the same behaviours without the properties, and those are then judged together.
+ * Confirms a violation. TLC stops a simulation at the first temporal property that it believes
+ * violated, which is usually a false alarm. The same seed regenerates the same behaviours without
+ * the properties, and these are then rechecked together.
  */
 async function confirm(found: Search, context: CheckContext): Promise<Search> {
   const { options: o, model } = context;
@@ -218,16 +226,18 @@ async function confirm(found: Search, context: CheckContext): Promise<Search> {
   return { ...(tlc.verdict === 'ok' && o.output === 'traces' ? again : found), tlc };
 }
 
-/** An ok that covers nothing is not a pass. */
+/** Turns a pass that checked nothing into a failure or an inconclusive result. */
 function refuseVacuous({ tlc, traces }: Search, { options, model, jar }: CheckContext): TlcResult {
   if (typeof options.mode !== 'object') return refuseEmpty(tlc, model);
   const { num, depth } = walksOf(options) ?? {};
   if (num === undefined || depth === undefined) return tlc;
   if (traces?.length === 0)
     return { ...tlc, verdict: 'violation', kind: 'empty', message: noBehaviour(tlc) };
-  // TLC 1.7 ends a behaviour when a constraint rejects the action that it picked, where 1.8 picks another.
+  // TLC 1.7 ends a behaviour when a constraint rejects the action that it picked, whereas 1.8 picks
+  // another.
   const constraints = [...model.cfg.constraints, ...model.cfg.actionConstraints];
-  // Each behaviour counts its rejected step. With fewer, the spec has ended the run itself.
+  // Each behaviour counts its rejected step, so fewer steps than behaviours means that the spec
+  // stopped the run itself.
   const steps = tlc.generated - tlc.initial;
   const isStalled = constraints.length > 0 && depth > 2 && steps >= num && steps < 2 * num;
   if (jar.rolling || !isStalled) return tlc;

@@ -1,7 +1,7 @@
 /**
- * What a verdict does not cover, although it may seem to. Add a new warning here: to `cfgWarnings` if it
- * follows from the spec and cfg, and to `modelNotes` if it depends on the run. Every entry point shows both.
- * A warning is given only where the text makes it certain.
+ * Warnings about what a verdict does not cover, although it may seem to. Add a new warning to
+ * `cfgWarnings` if it follows from the spec and cfg, and to `modelNotes` if it depends on the run.
+ * Every entry point shows both. A warning is issued only if the source text makes it certain.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { basename } from 'node:path';
@@ -47,7 +47,7 @@ export function modelNotes(
     o.run !== undefined,
     'distributed: TLC’s server and workers listen on all addresses of their machines, without a password',
   );
-  // A caller that asks for behaviours knows that they are a sample.
+  // A caller that requests behaviours already knows that they are a sample.
   if (typeof o.mode === 'object' && tlc.verdict === 'ok' && o.output === undefined)
     notes.push(
       `not every state was searched: ${'dfid' in o.mode ? `to depth ${o.mode.dfid}` : 'random behaviours'}`,
@@ -74,7 +74,7 @@ export function modelNotes(
   );
   note(
     isTlc && written.chance !== undefined,
-    `another run may come to another verdict: the spec has ${written.chance}`,
+    `another run may reach a different verdict: the spec has ${written.chance}`,
   );
   return notes;
 }
@@ -91,12 +91,12 @@ export function cfgWarnings({ cfg, closure }: Asked): string[] {
       .filter(({ text }) => hasAlgorithm(text) && !isUntranslated(text) && !hasChecksum(text))
       .map(
         ({ path }) =>
-          `the translation in ${basename(path)} has no checksum, so nothing tells whether its PlusCal algorithm was edited since: --translate checks the algorithm as it is now`,
+          `the translation in ${basename(path)} has no checksum, so it is unknown whether its PlusCal algorithm was edited since: --translate checks the algorithm as it is now`,
       ),
   ];
 }
 
-/** TLC takes the last value. */
+/** Warns of constants that the cfg assigns different values. TLC uses the last one. */
 function givenTwice({ constants }: Cfg): string[] {
   const last = new Map<string, string>();
   const notes = new Map<string, string>();
@@ -113,7 +113,7 @@ function givenTwice({ constants }: Cfg): string[] {
 
 type Bodies = ReadonlyMap<string, string>;
 
-/** A formula without time or steps is true of a behaviour if it is of its first state. */
+/** Warns of a PROPERTY that is a state predicate, which is checked only in the initial states. */
 function initialOnly(cfg: Cfg, bodies: Bodies): string[] {
   const replaced = cfg.constants.filter(({ kind }) => kind === '<-');
   const inCfg = new Map([...bodies, ...replaced.map(({ name, value }) => [name, value] as const)]);
@@ -121,16 +121,19 @@ function initialOnly(cfg: Cfg, bodies: Bodies): string[] {
     .filter((name) => !cfg.invariants.includes(name) && isOfOneState(name, inCfg))
     .map(
       (name) =>
-        `${name} speaks of one state: as a PROPERTY it was checked in the initial states alone; as an INVARIANT it is in all`,
+        `${name} is a state predicate: as a PROPERTY it was checked only in the initial states; as an INVARIANT it is checked in all states`,
     );
 }
 
-/** TLC trusts the cfg that some states are equivalent, and searches one of them. */
+/**
+ * Warns of VIEW and SYMMETRY. TLC trusts the cfg that some states are equivalent, and explores only
+ * one of them.
+ */
 function mergedStates({ view, symmetry, constants }: Cfg, bodies: Bodies): string[] {
   const notes: string[] = [];
   if (view !== undefined) {
     notes.push(
-      `of states that VIEW ${view} makes one TLC searched the first: what depends on more than ${view} may be missed`,
+      `of the states that VIEW ${view} merges, TLC explored only the first: violations that depend on more than ${view} may be missed`,
     );
   }
   if (symmetry === undefined) return notes;
@@ -142,13 +145,16 @@ function mergedStates({ view, symmetry, constants }: Cfg, bodies: Bodies): strin
     .filter((value) => spec.has(value));
   if (named.length > 0) {
     notes.push(
-      `SYMMETRY ${symmetry} takes ${named.join(', ')} for any other value of the set, but the spec names it: violations may be missed; check without SYMMETRY`,
+      `SYMMETRY ${symmetry} treats ${named.join(', ')} like any other value of the set, but the spec names it: violations may be missed; check without SYMMETRY`,
     );
   }
   return notes;
 }
 
-/** A behaviour that leaves a constraint is discarded, so it cannot violate a temporal property either. */
+/**
+ * Warns of constraints. A behaviour that violates one is discarded, so it cannot violate a temporal
+ * property either.
+ */
 function bounded({ constraints, actionConstraints, properties }: Cfg): string[] {
   const all = [
     ...constraints.map((name) => `CONSTRAINT ${name}`),
@@ -156,14 +162,17 @@ function bounded({ constraints, actionConstraints, properties }: Cfg): string[] 
   ];
   if (all.length === 0) return [];
   const behaviours =
-    properties.length === 0 ? '' : ', and behaviours that lead there count for no PROPERTY';
+    properties.length === 0 ? '' : ', and behaviours that lead there were not checked against any PROPERTY';
   return [
     `the search ended where ${all.join(' or ')} is false: nothing beyond it was checked${behaviours}`,
   ];
 }
 
 const definition = /^[ \t]*(?:LOCAL\s+)?(\w+)[ \t]*(?:\([^=]*?\))?\s*==/gm;
-/** Time, steps, and names of instances, whose formulas are defined elsewhere. `[]` within a CASE counts as well. */
+/**
+ * Matches temporal and action operators, and references to instances, whose formulas are defined
+ * elsewhere. The `[]` of a CASE matches too.
+ */
 const ofBehaviours = /\[\]|<>|~>|'|-\+->|!|\\[EA]{2}|\b(?:[WS]F_|ENABLED|UNCHANGED|INSTANCE)/;
 
 function definitions(texts: readonly string[]): Map<string, string> {
@@ -185,7 +194,7 @@ function isOfOneState(property: string, bodies: Bodies): boolean {
   );
 }
 
-/** The name, and all that its definition mentions, and theirs. */
+/** Returns the name and every word that its definition mentions, transitively. */
 function wordsBehind(name: string, bodies: Bodies): ReadonlySet<string> {
   const words = new Set([name]);
   for (const word of words) {
@@ -196,14 +205,20 @@ function wordsBehind(name: string, bodies: Bodies): ReadonlySet<string> {
 
 export const emptyInit = 'Init is true in no state: nothing was checked.';
 
-/** TLC takes a cfg without Init and Next for a module without variables, and evaluates its ASSUMEs. */
+/**
+ * Given a cfg without Init and Next, TLC treats the module as having no variables, and only
+ * evaluates its ASSUMEs.
+ */
 const hasNoBehaviour = ({ specification, init }: Cfg): boolean =>
   (specification ?? init) === undefined;
 
 const assumes = ({ closure }: Asked): boolean =>
   closure.some((path) => /\b(?:ASSUME|ASSUMPTION)\b/.test(readFileSync(path, 'utf8')));
 
-/** Where Init is never true, TLC finds no error. That is a pass only for a module of ASSUMEs. */
+/**
+ * Turns a pass without any state into a violation: TLC finds no error if Init is never true. A
+ * module that consists of ASSUMEs still passes.
+ */
 export function refuseEmpty(tlc: TlcResult, searched: Asked): TlcResult {
   if (tlc.verdict !== 'ok' || tlc.distinct > 0) return tlc;
   const isConstant = hasNoBehaviour(searched.cfg);
