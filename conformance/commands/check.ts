@@ -1,4 +1,4 @@
-/** `bisim check SPEC` on the command line. */
+/** Defines the flags and help of `bisim check`. */
 import { UsageError } from '../sources/usageError.ts';
 import { defaultLimits } from '../runtime/limits.ts';
 import { defineCommand } from './command.ts';

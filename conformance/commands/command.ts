@@ -1,5 +1,6 @@
 /**
- * What all subcommands share: --json, --reporter and --debug, signals, exit codes and output.
+ * The framework that all subcommands share: --json, --reporter and --debug, signals, exit codes and
+ * output.
  *
  * Invariants:
  * - Results go to stdout and progress to stderr.
@@ -16,7 +17,7 @@ import { parsed, repeatable, toggle, type argument, type argumentList } from './
 import type { FlagsOf } from './options.ts';
 import { onEndSignal } from '../sources/signals.ts';
 
-/** The process, as the body of a subcommand sees it. */
+/** The parts of the process that a subcommand's implementation uses. */
 export interface CommandEnvironment {
   /** Aborted by SIGINT, SIGTERM or SIGHUP. */
   readonly signal: AbortSignal;
@@ -68,7 +69,9 @@ interface CommandDefinition<Table> {
   readonly fullDescription: string;
   readonly positional?: ReturnType<typeof argument | typeof argumentList>;
   readonly flags: Table;
-  /** Imports the body only when it runs, which keeps help and completion fast. */
+  /**
+   * Imports the implementation only when the command runs, which keeps help and completion fast.
+   */
   readonly load: () => Promise<
     (
       flags: FlagsOf<Table> & CommandFlags,
@@ -88,7 +91,8 @@ export function defineCommand<Table>(definition: CommandDefinition<Table>): Subc
     };
   };
   const parameters = { positional, flags: { ...commandFlags, ...flags } };
-  // Stricli derives a table's type from that of its flags, the reverse of `FlagsOf`.
+  // The cast is needed because Stricli derives the table's type from the parsed flags, the reverse
+  // of `FlagsOf`.
   return buildCommand({ docs: { brief, fullDescription }, parameters, loader } as never);
 }
 
@@ -108,7 +112,7 @@ async function runCommand(
   try {
     checkReporters(reporters);
     signal.throwIfAborted();
-    // The environment reaches every run of TLC, in any thread.
+    // An environment variable reaches every TLC run, in any thread.
     if (jarSha256 !== undefined) {
       const { jarHashVariable } = await import('../tlc/jarHash.ts');
       process.env[jarHashVariable] = jarSha256;
@@ -136,7 +140,9 @@ async function explorable(outcome: Outcome): Promise<Outcome> {
 
 const runningUserCode = new Set(['replay', 'verify', 'mutate', 'coverage', 'validate', 'explore']);
 
-/** Keeps what the code under test prints out of the report. Worker threads write through this too. */
+/**
+ * Keeps the output of the code under test out of the report. This also applies to worker threads.
+ */
 async function withStdoutToStderr<T>(work: () => Promise<T>): Promise<T> {
   const { stdout, stderr } = process;
   const write = stdout.write.bind(stdout);

@@ -1,4 +1,4 @@
-/** `bisim completion` on the command line, and the proposals that its scripts ask for. */
+/** Defines `bisim completion`, and computes the completions that its shell scripts request. */
 import {
   buildCommand,
   proposeCompletions,
@@ -42,7 +42,10 @@ function shellNamed(input: string): Shell {
   throw new UsageError('no-shell', `unsupported shell ${input}`, 'Use bash, zsh or fish.');
 }
 
-/** One proposal a line for what was typed, the last word being under way. */
+/**
+ * Returns the completions for the words typed so far, one per line. The last word may be
+ * incomplete.
+ */
 export async function proposals(
   application: Application<CommandContext>,
   typed: readonly string[],

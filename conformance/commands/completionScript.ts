@@ -1,11 +1,14 @@
 /**
- * Scripts that complete the command line in a shell. They ask the program itself, so they never are
- * older than it; where it proposes nothing, the shell completes names of files.
+ * Shell scripts for tab completion. They get their completions from the program itself, so they
+ * never go out of date. If it proposes nothing, the shell completes file names.
  */
 export const shells = ['bash', 'zsh', 'fish'] as const;
 export type Shell = (typeof shells)[number];
 
-/** The word by which a script asks for proposals; what follows is what was typed. */
+/**
+ * The hidden subcommand with which a script requests completions. Its arguments are the words typed
+ * so far.
+ */
 export const proposeWord = '__complete';
 
 const bash = `# bash completion of bisim; to load it: eval "$(bisim completion bash)"

@@ -1,4 +1,4 @@
-/** `bisim coverage BINDING…` on the command line. */
+/** Defines the flags and help of `bisim coverage`. */
 import { defineCommand } from './command.ts';
 import {
   argumentList,

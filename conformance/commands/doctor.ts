@@ -1,4 +1,4 @@
-/** `bisim doctor` on the command line. */
+/** Defines the flags and help of `bisim doctor`. */
 import { defineCommand } from './command.ts';
 import { jarFlags, projectConfig, toggle } from './options.ts';
 

@@ -1,4 +1,4 @@
-/** `bisim explain RESULT` on the command line. */
+/** Defines the arguments and help of `bisim explain`. */
 import { defineCommand } from './command.ts';
 import { argument } from './options.ts';
 

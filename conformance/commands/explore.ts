@@ -1,4 +1,4 @@
-/** `bisim explore [SPEC | BINDING] [RESULT…]` on the command line. */
+/** Defines the flags and help of `bisim explore`. */
 import { defineCommand, type CommandFlags } from './command.ts';
 import {
   argumentList,

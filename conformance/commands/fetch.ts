@@ -1,4 +1,4 @@
-/** `bisim fetch` on the command line. */
+/** Defines the flags and help of `bisim fetch`. */
 import { defineCommand } from './command.ts';
 import { jarFlags } from './options.ts';
 

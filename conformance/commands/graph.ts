@@ -1,4 +1,4 @@
-/** `bisim graph SPEC` on the command line. */
+/** Defines the flags and help of `bisim graph`. */
 import { defineCommand } from './command.ts';
 import { specArgument, specConfig, text, tlcFlags, toggle, type FlagsOf } from './options.ts';
 

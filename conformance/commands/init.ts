@@ -1,4 +1,4 @@
-/** `bisim init` on the command line. */
+/** Defines the flags and help of `bisim init`. */
 import { UsageError } from '../sources/usageError.ts';
 import { defineCommand } from './command.ts';
 import { argument, choice, toggle } from './options.ts';

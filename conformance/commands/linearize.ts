@@ -1,4 +1,4 @@
-/** `bisim linearize` on the command line. */
+/** Defines the flags and help of `bisim linearize`. */
 import { consistencyNames, isolationLevels, sessionGuarantees } from '../history/consistency.ts';
 import { defineCommand } from './command.ts';
 import {

@@ -1,4 +1,4 @@
-/** `bisim mutate BINDING` on the command line. */
+/** Defines the flags and help of `bisim mutate`. */
 import { defineCommand } from './command.ts';
 import {
   argument,

@@ -96,7 +96,7 @@ export interface SimulateFlag {
   readonly seed: number;
 }
 
-/** `num=100,depth=50,seed=1`, each with a default. */
+/** Parses `num=100,depth=50,seed=1`. Each setting is optional. */
 export function parseSimulate(input: string): SimulateFlag {
   const flag: { num: number; depth: number; seed: number } = { num: 1000, depth: 100, seed: 1 };
   const limits = { num: [1, 1e9], depth: [1, 1e6], seed: [0, 2 ** 31 - 1] } as const;

@@ -1,4 +1,4 @@
-/** `bisim prove SPEC` on the command line. */
+/** Defines the flags and help of `bisim prove`. */
 import { defaultRlimit } from '../prove/portfolio.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { defineCommand } from './command.ts';

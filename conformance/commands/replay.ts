@@ -1,4 +1,4 @@
-/** `bisim replay BINDING` on the command line. */
+/** Defines the flags and help of `bisim replay`. */
 import type { Shard } from '../replay/shards/shard.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { defineCommand, type CommandFlags } from './command.ts';
@@ -20,7 +20,7 @@ import {
   type FlagsOf,
 } from './options.ts';
 
-/** `2/4`: the second of four. */
+/** Parses INDEX/COUNT, where `2/4` is the second of four shards. */
 export function parseShard(input: string): Shard {
   const [, index = '', count = ''] = /^(\d{1,5})\/(\d{1,5})$/.exec(input) ?? [];
   const [i, n] = [Number(index), Number(count)];

@@ -61,7 +61,7 @@ async function asksForProposals(word = ''): Promise<boolean> {
   return word.startsWith('__') && word === (await import('./completionScript.ts')).proposeWord;
 }
 
-/** A reader such as `head` may stop before the end: the verdict is the same. */
+/** A reader such as `head` may close the pipe early, which must not change the exit code. */
 function ignoreClosedPipe(error: NodeJS.ErrnoException): void {
   if (error.code !== 'EPIPE') throw error;
 }
@@ -98,7 +98,7 @@ export async function runCommandLine(typed: readonly string[], startup?: Startup
     const { proposals } = await import('./completion.ts');
     stdout.write(await proposals(application, typed.slice(1)));
   } else await run(application, [...typed], { process: seen, startup });
-  // Stricli's own codes are negative: an unknown command or flag.
+  // Stricli uses negative exit codes for an unknown command or flag. Report those as usage errors.
   const refused = typeof seen.exitCode === 'number' && seen.exitCode !== 0;
   if (refused) process.exitCode = exitCodes.usage;
 }

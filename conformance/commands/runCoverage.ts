@@ -1,4 +1,6 @@
-/** The body of `bisim coverage`: what of each spec the runs of its binding reached, as an outcome. */
+/**
+ * Implements `bisim coverage`, which reports how much of each spec the runs of its binding covered.
+ */
 import { cacheFolder } from '../sources/cacheFolder.ts';
 import { bindingFiles } from '../model/bindingFiles.ts';
 import type { CoverageReport, CoveredBinding } from '../report/schemas/coverageReport.ts';

@@ -1,4 +1,4 @@
-/** The body of `bisim replay`: from flags to options, and from the report to an outcome. */
+/** Implements `bisim replay`: converts the flags to options, and the report to an outcome. */
 import { bindingFiles, type BoundModel } from '../model/bindingFiles.ts';
 import { specFiles } from '../model/specFiles.ts';
 import { exitCodes } from '../report/exitCodes.ts';

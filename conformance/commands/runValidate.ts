@@ -1,6 +1,8 @@
 /**
- * `bisim validate BINDING|SPEC TRACE…`: what came of it as an outcome for all reporters. What must hold:
- * the exit code is 0 only where every trace was accepted and something was checked.
+ * Implements `bisim validate BINDING|SPEC TRACE…`, and converts its result to an outcome for the
+ * reporters.
+ *
+ * Invariant: the exit code is 0 only if every trace was accepted and something was checked.
  */
 import { resolve } from 'node:path';
 import { Cache } from '../sources/cache.ts';
@@ -65,12 +67,13 @@ export async function runValidate(
   };
   if (flags.follow === true || files.includes('-')) return follow(bound, files, options, context);
   const outcome = await validateTraces(bound, files, options);
-  // What a signal cut short is no verdict: the verb's frame says interrupted.
+  // An interrupted validation has no verdict. Throw, so that the command runner reports the
+  // interruption.
   signal.throwIfAborted();
   return verbOutcome(outcome, bound);
 }
 
-/** Ctrl-C is the usual way to stop following, so it still produces a report. */
+/** Validates a log as it grows. Ctrl-C is the usual way to stop, so it still produces a report. */
 async function follow(
   bound: ValidationTarget,
   [log, ...others]: readonly string[],
@@ -148,7 +151,7 @@ function reportOf(outcome: ValidateOutcome, exitCode: ExitCode): ValidateReport 
   for (const { actions } of matchedSteps) {
     for (const action of actions) matched.set(action, (matched.get(action) ?? 0) + 1);
   }
-  // A followed log keeps counts instead of steps.
+  // With --follow, the outcome has counts per action instead of the matched steps.
   const counts = matchedSteps.length === 0 ? (outcome.coverage?.actions ?? []) : [];
   for (const each of counts) if (each.matched > 0) matched.set(each.action, each.matched);
   return {
@@ -179,14 +182,14 @@ function closingLine({
   const accepted = traces.filter(({ verdict }) => verdict === 'accepted').length;
   const inNode = traces.filter(({ judgedBy }) => judgedBy === 'engine').length;
   const judges = [
-    ...(inNode > 0 ? [`${inNode} judged inside Node`] : []),
+    ...(inNode > 0 ? [`${inNode} checked by the engine`] : []),
     tlc === '' ? 'TLC was not run' : `TLC ${tlc}, ${seconds.toFixed(1)} s`,
   ];
   const how = cached ? 'from the cache' : judges.join(' · ');
   return [
     `${accepted} of ${traces.length} traces accepted`,
     `${matched} of ${events} events`,
-    `${knownBad.rejected} of ${knownBad.total} spoilt copies rejected`,
+    `${knownBad.rejected} of ${knownBad.total} corrupted copies rejected`,
     how,
   ].join(' · ');
 }
@@ -218,7 +221,7 @@ function pageOf(outcome: ValidateOutcome, name: string, model: FailureOrigin): R
     facts: [
       ['Model', cfg],
       ['Traces accepted', `${accepted} of ${traces.length}`],
-      ['Spoilt copies rejected', `${knownBad.rejected} of ${knownBad.total}`],
+      ['Corrupted copies rejected', `${knownBad.rejected} of ${knownBad.total}`],
       ['TLC', tlc],
     ],
     counterexamples: traces.flatMap((trace) => shownRejection(trace, model)),
@@ -226,7 +229,10 @@ function pageOf(outcome: ValidateOutcome, name: string, model: FailureOrigin): R
   };
 }
 
-/** The state before the event, and the event with what was recorded. */
+/**
+ * Builds the counterexample for a rejected trace: the state before the rejected event, and then
+ * that event with its recorded values.
+ */
 function shownRejection(
   { name, rejection, run }: ValidatedTrace,
   model: FailureOrigin,

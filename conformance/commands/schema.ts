@@ -1,4 +1,4 @@
-/** `bisim schema [VERB]`: the JSON schemas of what verbs print with --json. */
+/** Defines the arguments and help of `bisim schema`. */
 import { defineCommand } from './command.ts';
 import { argument, toggle } from './options.ts';
 

@@ -1,4 +1,4 @@
-/** `bisim simulate SPEC` on the command line. */
+/** Defines the flags and help of `bisim simulate`. */
 import { defineCommand } from './command.ts';
 import {
   integer,

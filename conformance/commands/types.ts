@@ -1,4 +1,4 @@
-/** `bisim types` on the command line. */
+/** Defines the flags and help of `bisim types`. */
 import { defineCommand } from './command.ts';
 import { jarFlags, libraryFlags, specArgument, text, toggle } from './options.ts';
 

@@ -1,4 +1,4 @@
-/** `bisim validate SPEC|BINDING TRACE…` on the command line. */
+/** Defines the flags and help of `bisim validate`. */
 import { defineCommand } from './command.ts';
 import {
   argumentList,

@@ -1,4 +1,4 @@
-/** `bisim verify` on the command line. */
+/** Defines the flags and help of `bisim verify`. */
 import { defineCommand, type CommandFlags } from './command.ts';
 import {
   cache,

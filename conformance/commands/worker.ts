@@ -1,4 +1,4 @@
-/** `bisim worker HOST` on the command line. */
+/** Defines the flags and help of `bisim worker`. */
 import { defaultLimits } from '../runtime/limits.ts';
 import { defineCommand } from './command.ts';
 import {

@@ -1,29 +1,30 @@
 /**
- * Progress of searches on stderr: depth, distinct states, states a second, queue, and how long it
- * may still take. What must hold: an estimate is given only while the queue shrinks, since a queue
- * that grows says nothing about its end; 1.7 reports once a minute, so that the clock alone moves
- * in between.
+ * Shows the progress of searches on stderr: depth, distinct states, states per second, queue length
+ * and estimated time left. An estimate is shown only while the queue shrinks, because a growing
+ * queue predicts nothing. TLC 1.7 reports only once a minute, so between reports only the elapsed
+ * time changes.
  */
 import { grouped } from '../../report/columns.ts';
 import { makeProgress, type Progress, type ProgressOptions } from '../../report/progress.ts';
 import type { TlcProgress } from '../../tlc/result.ts';
 
 export interface Sample extends TlcProgress {
-  /** Seconds since the search began. */
+  /** Seconds since the search started. */
   readonly at: number;
 }
 
 const tickMs = 1_000;
-/** Beyond, the searches before hardly tell of those to come. */
+/** Older samples say little about the rest of the search. */
 const samplesMax = 4;
 
-/** What is left by the last rate at which the queue shrank. */
+/** Estimates the remaining time from the latest rate at which the queue shrank. */
 export function estimate(samples: readonly Sample[]): string {
   const last = samples.at(-1);
   const before = samples.at(-2);
   if (last === undefined || before === undefined) return 'no estimate yet';
   if (last.phase !== 'search') return 'no estimate';
-  // A search that never has much ahead of it may go on for ever so.
+  // An empty queue does not mean that the search is nearly done: a narrow search can continue like
+  // that indefinitely.
   if (last.queue === 0) return 'no estimate';
   if (last.queue >= before.queue) return 'no estimate (the queue grows)';
   const perSecond = (before.queue - last.queue) / Math.max(0.001, last.at - before.at);
@@ -37,7 +38,7 @@ export function duration(wholeSeconds: number): string {
   return minutes < 100 ? `${minutes} min` : `${(minutes / 60).toFixed(1)} h`;
 }
 
-/** States a second between the last two reports, or since the start. */
+/** States per second between the last two samples, or since the start. */
 function rate(samples: readonly Sample[]): number {
   const last = samples.at(-1);
   if (last === undefined) return 0;

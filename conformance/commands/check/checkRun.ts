@@ -1,4 +1,4 @@
-/** Runs the checks of `bisim check`, and turns each result into the plain data of its report. */
+/** Runs the checks of `bisim check`, and converts each result to the plain data of its report. */
 import { relative } from 'node:path';
 import { type CheckOptions, type ModelResult, checkModel } from '../../check/checkModel.ts';
 import type { SpecFiles } from '../../model/specFiles.ts';
@@ -10,7 +10,7 @@ import { exitCodeOf } from './oneModel.ts';
 export interface RunFacts {
   readonly cwd: string;
   readonly mode: CheckRun['mode'];
-  /** Keep the expressions, which are many. */
+  /** Whether the report includes per-expression coverage, which is large. */
   readonly expressions: boolean;
 }
 
@@ -85,7 +85,10 @@ export interface Checked {
   readonly result: ModelResult;
 }
 
-/** Checks one spec under several cfgs in parallel. An error is thrown only once all runs have ended. */
+/**
+ * Checks one spec under several cfgs in parallel. An error is thrown only after all runs have
+ * finished.
+ */
 export async function runChecks(
   all: readonly (CheckOptions & { readonly files: SpecFiles })[],
   facts: RunFacts,
@@ -119,7 +122,10 @@ export async function runChecks(
 
 const badness: readonly CheckRun['verdict'][] = ['ok', 'unknown', 'error', 'violation'];
 
-/** The run whose verdict weighs most: a violation is certain, whatever the others are. */
+/**
+ * Returns the run with the most severe verdict. A violation ranks highest, because it is certain
+ * whatever the other runs found.
+ */
 export function worst(runs: readonly Checked[]): Checked {
   return runs.reduce((bad, run) =>
     badness.indexOf(run.run.verdict) > badness.indexOf(bad.run.verdict) ? run : bad,

@@ -1,4 +1,4 @@
-/** What a check came to, as text: the verdict, the counterexample, and what was never reached. */
+/** Formats the result of a check as text: the verdict, the counterexample and the coverage. */
 import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { behaviourText } from '../../report/behaviourText.ts';
@@ -15,7 +15,7 @@ import { shellWord } from '../../sources/shellWord.ts';
 import type { ModelResult } from '../../check/checkModel.ts';
 
 const expressionsMax = 400;
-/** Other counterexamples shown in full. */
+/** The number of further counterexamples that are printed in full. */
 const furtherMax = 3;
 const sourceMax = 60;
 
@@ -48,7 +48,10 @@ export function checkText(run: CheckRun, result: ModelResult): string {
   return `${lines.join('\n')}\n`;
 }
 
-/** The flags of this verb, where those of the config would be of no use. */
+/**
+ * Returns advice on what to do next. For limits it names this command's flags, because the config's
+ * settings do not apply here.
+ */
 function nextOf({ kind, message, spec }: CheckRun, { model, next }: ModelResult): string {
   const missing = missingModule(message ?? '');
   if (missing !== undefined) return missing;
@@ -59,7 +62,7 @@ function nextOf({ kind, message, spec }: CheckRun, { model, next }: ModelResult)
   const flag = { timeout: '--timeout SECONDS', memory: '--memory MB' }[kind ?? ''];
   return flag === undefined
     ? nextStep(kind ?? '', message ?? '')
-    : `Give it more by ${flag}, or make the model smaller.`;
+    : `Raise the limit with ${flag}, or make the model smaller.`;
 }
 
 function headline({ cfg, verdict, kind, property }: CheckRun): string {
@@ -77,7 +80,7 @@ function counts(run: CheckRun): string {
     ...(mode === 'simulate' ? [] : [`depth ${grouped(depth)}`]),
   ];
   const facts = [
-    ...(unknown ? ['ended before TLC said how far it was'] : states),
+    ...(unknown ? ['ended before TLC reported any progress'] : states),
     ...(queue > 0 ? [`${grouped(queue)} left on the queue`] : []),
     `${seconds(run.seconds)} s${run.cached ? ' when it ran (cached; --no-cache repeats it)' : ''}`,
     run.decidedBy === 'engine' ? 'built-in engine' : `TLC ${run.tlc.version}, ${workers}`,
@@ -94,7 +97,8 @@ function coverageLines({ verdict, actions, neverTaken, mode }: CheckRun): string
     grouped(generated),
     ...(isNew ? [grouped(distinct)] : []),
   ]);
-  // Not the edges of the graph: a step that two disjuncts make counts twice, as in TLC's total.
+  // These counts differ from the graph's edges: a step that two disjuncts generate counts twice, as
+  // in TLC's total.
   const head = ['action', 'generated', ...(isNew ? ['new states'] : [])];
   const table = columns([head, ...rows], { right: [1, 2] });
   const when = verdict === 'ok' ? 'never taken' : 'not taken before that';
@@ -102,7 +106,10 @@ function coverageLines({ verdict, actions, neverTaken, mode }: CheckRun): string
   return ['', ...table, ...missing];
 }
 
-/** Those never evaluated by themselves: that is what one looks for. */
+/**
+ * Formats per-expression coverage. Expressions that were never evaluated are also listed
+ * separately, since users look for those.
+ */
 function expressionLines({ expressions }: CheckRun, model: ModelInput): string[] {
   if (expressions.length === 0) return [];
   const source = sourceLines(model);
@@ -131,7 +138,10 @@ function expressionLines({ expressions }: CheckRun, model: ModelInput): string[]
   ];
 }
 
-/** By file name, as TLC's places have it; modules of TLC itself have no lines here. */
+/**
+ * Returns a cached lookup of source lines by file name, as TLC reports it. TLC's standard modules
+ * have no lines.
+ */
 function sourceLines({ closure }: ModelInput): (file: string) => readonly string[] {
   const read = new Map<string, readonly string[]>();
   return (file) => {

@@ -1,6 +1,7 @@
 /**
- * Writes a state graph for other tools: dot, JSON, JSON lines, or a recording. What must hold: the
- * file appears whole or not at all; memory stays small, however large the graph.
+ * Exports a state graph for other tools, as DOT, JSON, JSON Lines or a recording. The file is
+ * written atomically. The text formats are streamed, so their memory use is small however large the
+ * graph is.
  */
 import { once } from 'node:events';
 import { createWriteStream } from 'node:fs';
@@ -21,8 +22,8 @@ export function requireGraphFormat(path: string): (typeof formats)[number] {
   if (format !== undefined) return format;
   throw new UsageError(
     'graph-format',
-    `${path} has no ending that says what to write`,
-    `End it in ${formats.join(', ')} (.bisim is a compact recording).`,
+    `${path} does not have the extension of a supported format`,
+    `Use one of ${formats.join(', ')} (.bisim is a compact recording).`,
   );
 }
 
@@ -36,7 +37,7 @@ export async function writeGraphFile(path: string, graph: StateGraph, hash: stri
   });
 }
 
-/** Lines put together: a write a line would take ten times as long. */
+/** Batches lines into chunks, because one write per line would take ten times as long. */
 function* chunks(pieces: Iterable<string>): Generator<string> {
   let chunk = '';
   for (const piece of pieces) {
@@ -80,7 +81,7 @@ const writers = {
     for (let node = 0; node < graph.nodeCount; node += 1) {
       const lines = Object.entries(state(node)).map(([name, value]) => `${name} = ${value}`);
       const filled = initial.has(node) ? ', style=filled' : '';
-      // \l: lines to the left. What the values hold is escaped first.
+      // In DOT, \l ends a left-aligned line. The values are escaped before it is inserted.
       yield `  ${node} [label="${lines.map(quoted).join('\\l')}\\l"${filled}];\n`;
     }
     for (const [from, to, label] of edgesOf(graph)) {

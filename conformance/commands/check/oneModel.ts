@@ -1,4 +1,7 @@
-/** What the subcommands that check a model share: flags in, and a case of the report out. */
+/**
+ * Helpers for the subcommands that check a model: they turn flags into options, and results into
+ * report cases.
+ */
 import { totalmem } from 'node:os';
 import { checkModel, exitOf, type CheckOptions, type ModelResult } from '../../check/checkModel.ts';
 import { specFiles, type SpecFiles } from '../../model/specFiles.ts';
@@ -13,7 +16,7 @@ import type { GraphFlags } from '../graph.ts';
 
 const megabyte = 2 ** 20;
 
-/** Each run's share of a quarter of the machine's memory. */
+/** Divides a quarter of the machine's memory among concurrent runs. */
 export const defaultMemoryMb = (runs = 1): number => Math.floor(totalmem() / 4 / megabyte / runs);
 
 export const exitCodeOf = (verdict: TlcVerdict, kind: TlcKind | null): number =>

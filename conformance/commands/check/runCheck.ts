@@ -1,4 +1,6 @@
-/** The body of `bisim check`: from flags to options, and from results to an outcome. */
+/**
+ * Implements `bisim check`: converts the flags to options, runs the checks and builds the outcome.
+ */
 import { availableParallelism } from 'node:os';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import type { CheckOptions, ModelResult } from '../../check/checkModel.ts';
@@ -34,7 +36,7 @@ import { counterexampleOf, defaultMemoryMb, filesOf, reportCase } from './oneMod
 import { requireHost } from './runWorker.ts';
 
 const memoryMbMin = 512;
-/** A day: no search runs for ever because nobody watched it. */
+/** One day, so that an unattended search does not run forever. */
 const timeoutSecondsDefault = defaultLimits.searchTimeoutMs / 1_000;
 
 export async function runCheck(
@@ -77,7 +79,10 @@ export async function runCheck(
   }
 }
 
-/** The spec as it is, or translated anew. */
+/**
+ * Returns the files unchanged, or with their PlusCal algorithm translated if the flags request
+ * that.
+ */
 async function copiesOf(
   files: readonly SpecFiles[],
   { translate, writeTranslation: write = false, jar }: CheckFlags,
@@ -122,7 +127,7 @@ function refuseTogether(flags: CheckFlags): void {
     );
   }
   if (distributed === 0 && flags.host === undefined) {
-    refuse('workers elsewhere must know where to join', 'Add --host with a name of this machine.');
+    refuse('remote workers need an address to connect to', 'Add --host with a name of this machine.');
   }
   if (distributed !== undefined && (config?.length ?? 0) > 1) {
     refuse('a distributed search takes one cfg at a time', 'Give --config once.');
@@ -210,7 +215,10 @@ function caseOf(spec: string, { run, result }: Checked): ReportCase {
   return { ...reportCase({ ...run, spec }, details), ...placeOf(run, result.model) };
 }
 
-/** An error may stand in a module that the spec extends, or in one of TLC's own. */
+/**
+ * Locates an error, which may be in a module that the spec extends, or in one of TLC's standard
+ * modules.
+ */
 function placeOf({ spec, location }: CheckRun, { closure, files }: ModelInput): Place {
   if (location === null) return { file: spec };
   const { file, line } = location;
@@ -279,7 +287,8 @@ function factsOf(all: readonly Checked[]): ReportPage['facts'] {
 
 /**
  * Saves each counterexample as `<cfg>-<property>`, in ITF and NDJSON, for other tools and for
- * `bisim replay --trace`. One that is incomplete, or has a value that no file can hold, gets a note instead.
+ * `bisim replay --trace`. A counterexample that is incomplete, or has a value that those formats
+ * cannot represent, gets a note instead.
  */
 async function saveCounterexamples(
   all: readonly Checked[],
@@ -292,7 +301,7 @@ async function saveCounterexamples(
     const { run, result } = each;
     const files = result.tlc.verdict === 'violation' ? await writeTraces(each, folder) : undefined;
     const saved = files?.map((path) => relative(cwd, path)) ?? [];
-    const none = 'no counterexample was saved: it has no whole behaviour that a file can hold';
+    const none = 'no counterexample was saved: it is incomplete, or has a value that a trace file cannot represent';
     const notes = files?.length === 0 ? [...run.notes, none] : run.notes;
     kept.push({ result, run: { ...run, notes, saved } });
   }
@@ -328,5 +337,5 @@ async function writeTraces({ result, run }: Checked, folder: string): Promise<st
   return written;
 }
 
-/** A distributed search may lose the first states. The first step then has an action. */
+/** A distributed search may lose the first states of a trace. Its first step then has an action. */
 const isWhole = (trace: TlcResult['trace']): boolean => trace?.[0]?.action === undefined;

@@ -1,4 +1,4 @@
-/** The body of `bisim fetch`: the jar is had, verified, and named. */
+/** Implements `bisim fetch`: obtains the TLC jar, verifies it and prints its path. */
 import { exitCodes } from '../../report/exitCodes.ts';
 import type { FetchReport } from '../../report/schemas/fetchReport.ts';
 import type { Outcome } from '../../report/outcome.ts';

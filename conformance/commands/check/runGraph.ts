@@ -1,4 +1,6 @@
-/** The body of `bisim graph SPEC`: the state graph, cached, summarised, exported. */
+/**
+ * Implements `bisim graph SPEC`, which computes, caches, summarizes and exports the state graph.
+ */
 import { relative, resolve } from 'node:path';
 import { graphVerdict, type ModelResult } from '../../check/checkModel.ts';
 import type { StateGraph } from '../../graph/graph.ts';

@@ -36,7 +36,7 @@ export async function runSimulate(
     cache: new Cache({ warn: () => undefined }),
   });
   const written = await write(found, files, flags, cwd);
-  // The behaviours themselves may be on stdout.
+  // Write to stderr, because the behaviours themselves may be on stdout.
   progress.write(`${printedText(found.tlc.prints)}${warningText(found.warnings)}`);
   return outcomeOf(found, files, flags, { cwd, written });
 }

@@ -1,6 +1,7 @@
 /**
- * `bisim check --watch`: the engine reports at once whether the model is safe, TLC confirms it, and both
- * restart whenever a file of the model changes. A result for outdated files is never printed.
+ * Implements `bisim check --watch`. The engine reports at once whether the model is safe, TLC
+ * confirms that, and both restart whenever a file of the model changes. A result for outdated files
+ * is never printed.
  */
 import { readFileSync, watch, type FSWatcher } from 'node:fs';
 import { basename, dirname } from 'node:path';
@@ -31,11 +32,11 @@ interface WatchSurroundings extends CommandEnvironment {
   readonly print: (text: string) => void;
 }
 
-/** Beyond, TLC's word is not worth waiting for any longer. */
+/** The engine's time limit. After that long, a quick preliminary result is pointless. */
 const engineMs = 60_000;
 const engineMb = 1_024;
 
-/** Ends only by the signal. */
+/** Runs until the context's signal is aborted. */
 export async function runWatch(
   spec: string,
   flags: CheckFlags,
@@ -51,7 +52,7 @@ export async function runWatch(
     } catch (error) {
       if (!signal.aborted) around.print(showError(taskError('check', error), false));
     }
-    if (!signal.aborted) around.print('watching for changes; Ctrl-C ends it\n\n');
+    if (!signal.aborted) around.print('watching for changes; press Ctrl-C to stop\n\n');
     await change.seen;
     around.signal.throwIfAborted();
   }
@@ -61,7 +62,7 @@ function refuseTogether({ simulate, dfid, distributed, recover, translate }: Che
   if ((simulate ?? dfid ?? distributed ?? recover ?? translate) === undefined) return;
   throw new UsageError(
     'flags',
-    '--watch searches breadth first in this process and in one of TLC',
+    '--watch supports only a plain local breadth-first search',
     'Leave out --simulate, --dfid, --distributed, --recover and --translate.',
   );
 }
@@ -82,7 +83,7 @@ async function answer(spec: string, flags: CheckFlags, around: WatchSurroundings
   const { report, text } = withExploreCommands(await runCheck(spec, flags, around), around);
   signal.throwIfAborted();
   const { runs, ...only } = report as CheckReport;
-  // The text itself says where the engine decided in TLC's place.
+  // If the engine decided instead of TLC, the text says so itself.
   const isByTlc = (runs ?? [only]).every(({ decidedBy }) => decidedBy !== 'engine');
   print(`\n${isByTlc ? 'TLC' : 'Result'}:\n${text}`);
   for (const run of runs ?? [only]) {
@@ -94,7 +95,10 @@ async function answer(spec: string, flags: CheckFlags, around: WatchSurroundings
   }
 }
 
-/** For its graph alone: what TLC says of properties and deadlock is known by then. */
+/**
+ * The TLC request that locates a disagreement. It only needs the graph, because TLC's verdict on
+ * properties and deadlock is already known.
+ */
 function askedOf(files: SpecFiles, { jar }: CheckFlags, signal: AbortSignal): TlcAsked {
   const { module, libraryPaths } = files;
   const cfg = formatCfg({ ...readCfg(files.cfg), properties: [] });
@@ -102,7 +106,7 @@ function askedOf(files: SpecFiles, { jar }: CheckFlags, signal: AbortSignal): Tl
   return { module, libraryPaths, cfg, deadlock: false, ...limits, ...(jar && { jar: { jar } }) };
 }
 
-/** Asked what TLC will be asked. */
+/** Runs the engine's safety check with the same settings that TLC will get. */
 async function byEngine(files: SpecFiles, flags: CheckFlags, signal: AbortSignal): Promise<Safety> {
   const { deadlock, jar, liveness, allowOverrides } = flags;
   if (allowOverrides) return { left: 'the engine runs no Java code', temporal: [] };
@@ -122,22 +126,25 @@ function engineText(cfg: string, { found, left, temporal }: Safety, took: number
   const { verdict, distinct, generated, depth } = found;
   const what = verdict === 'ok' ? 'safe' : 'violation';
   const counts = `${grouped(distinct)} distinct states, ${grouped(generated)} generated, depth ${grouped(depth)}`;
-  const lines = [`${cfg}: ${what}, says the engine (${counts}, ${seconds(took)} s); TLC follows`];
-  if (temporal.length > 0) lines.push(`  not judged by it: ${temporal.join(', ')}`);
+  const lines = [`${cfg}: ${what}, according to the engine (${counts}, ${seconds(took)} s); TLC follows`];
+  if (temporal.length > 0) lines.push(`  not checked by the engine: ${temporal.join(', ')}`);
   if (verdict !== 'ok') lines.push('', behaviourText(shownBehaviour(found)));
   return `${lines.join('\n')}\n`;
 }
 
-/** A change to the content of a model's files, including one that happens while they are read. */
+/**
+ * A pending change to the content of a model's files, including a change that happens while they
+ * are read.
+ */
 export interface FileChange {
-  /** Aborted by the change. */
+  /** Aborted when a file changes. */
   readonly signal: AbortSignal;
-  /** Settles with the change, or when the caller's own signal ends it. */
+  /** Resolves when a file changes, or when the caller's signal is aborted. */
   readonly seen: Promise<void>;
   readonly folders: ReadonlySet<string>;
 }
 
-/** Editors write in several steps: a file is looked at once they rest. */
+/** Editors save in several steps, so the files are read only after this long without events. */
 const restMs = 50;
 
 function textOf(path: string): string {
@@ -151,7 +158,10 @@ function textOf(path: string): string {
 const pathsOf = (all: readonly SpecFiles[]): readonly string[] =>
   all.flatMap(({ module, libraryPaths, cfg }) => [...specClosure(module, libraryPaths).files, cfg]);
 
-/** Undefined while a watched file is missing: some editors save by deleting and recreating it. */
+/**
+ * Hashes the watched files. Returns undefined while one is missing, because some editors save by
+ * deleting and recreating the file.
+ */
 async function contentOf(find: () => Promise<readonly SpecFiles[]>): Promise<string | undefined> {
   try {
     return hashParts(pathsOf(await find()).flatMap((path) => [path, textOf(path)]));
@@ -175,15 +185,15 @@ function watchersOf(folders: ReadonlySet<string>, onEvent: () => void): readonly
     for (const folder of folders) watchers.push(watch(folder, onEvent));
     return watchers;
   } catch (error) {
-    // One that stays open would keep the process.
+    // An open watcher would keep the process alive.
     for (const each of watchers) each.close();
     throw error;
   }
 }
 
 /**
- * Throws where the files cannot be found to begin with, or not be watched. After a `last` change they may be away for a
- * moment, in the midst of the next one.
+ * Starts watching for the next change. Throws if the files cannot be watched, or cannot be found on
+ * the first call. On later calls they may be missing briefly, while an editor saves them.
  */
 export async function fileChange(
   find: () => Promise<readonly SpecFiles[]>,

@@ -1,4 +1,4 @@
-/** The body of `bisim worker HOST`: joins a distributed search and works until it is done. */
+/** Implements `bisim worker HOST`, which joins a distributed search and works until it finishes. */
 import { availableParallelism } from 'node:os';
 import { exitCodes } from '../../report/exitCodes.ts';
 import type { Outcome, ReportCase } from '../../report/outcome.ts';
@@ -12,13 +12,13 @@ import type { WorkerFlags } from '../worker.ts';
 import { defaultMemoryMb } from './oneModel.ts';
 
 const secondsDefault = defaultLimits.searchTimeoutMs / 1_000;
-/** Said over and over while the server is not there yet. */
+/** TLC prints this repeatedly while it waits for the server, so repeats are suppressed. */
 const waiting = /unreachable|not ready yet/;
 
-/** After which TLC ends with 0 all the same. */
+/** TLC exits with 0 even after these errors. */
 const failing = /^Error: (?:TLC threw an unexpected exception|Failed to start worker)/;
 
-/** A host name or address, and nothing that Java could take for an option. */
+/** Accepts only a host name or address, so that Java cannot mistake the argument for an option. */
 export function requireHost(host: string): string {
   if (/^[A-Za-z0-9:][A-Za-z0-9.:-]*$/.test(host)) return host;
   throw new UsageError(

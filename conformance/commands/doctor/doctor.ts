@@ -22,9 +22,9 @@ import { staleTypes } from '../../types/staleTypes.ts';
 
 type FindingState =
   | 'ok'
-  /** Something optional is not there, such as a config. */
+  /** Something optional is absent, such as a config. */
   | 'absent'
-  /** The machine lacks it. */
+  /** A prerequisite is not installed. */
   | 'missing'
   /** The project's files are invalid. */
   | 'wrong'
@@ -40,7 +40,7 @@ interface Finding {
   readonly next?: string;
 }
 
-/** Turns the result of `look`, or the error that it throws, into a finding. */
+/** Turns the result of `probe`, or the error that it throws, into a finding. */
 async function finding(
   name: string,
   failing: 'missing' | 'wrong' | 'absent',
@@ -64,7 +64,7 @@ export interface DoctorOptions {
   readonly cwd: string;
   readonly environment: NodeJS.ProcessEnv;
   readonly signal: AbortSignal;
-  /** Nothing is downloaded, so a jar that is not here counts as missing. */
+  /** Disables downloads, so a jar that is not available locally counts as missing. */
   readonly offline: boolean;
   readonly config?: string;
   readonly jar?: string;
@@ -77,7 +77,7 @@ export async function doctor(o: DoctorOptions): Promise<Outcome> {
   return outcomeOf([...machine, ...project]);
 }
 
-/** The machine's problems come first, because they can hide the project's. */
+/** The machine's problems take precedence, because they can hide the project's. */
 export function exitOf(findings: readonly Finding[]): ExitCode {
   const has = (wanted: FindingState): boolean => findings.some(({ state }) => state === wanted);
   if (has('missing')) return exitCodes.environment;
@@ -207,7 +207,7 @@ async function projectFindings(o: ProjectOptions): Promise<Finding[]> {
   return [config, ...specs, ...(await packageFindings(root)), ...(await typesFindings(root))];
 }
 
-/** Packages of the project that only some commands need. */
+/** Checks the optional packages that only some commands need. */
 async function packageFindings(root: string): Promise<Finding[]> {
   const from = createRequire(join(root, 'package.json'));
   return [

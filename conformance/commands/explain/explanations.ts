@@ -1,6 +1,7 @@
 /**
- * What a result came to, in words, by the verb it is of. What must hold: nothing is said that the
- * result does not hold; whatever failed has its place and the command that repeats it.
+ * Describes the saved report of each subcommand in words. An explanation states only what the
+ * report contains. For each failure it gives the location and, where possible, the command that
+ * reproduces it.
  */
 import { behaviourText } from '../../report/behaviourText.ts';
 import { guidedSummary } from '../../report/guidedText.ts';
@@ -31,7 +32,7 @@ type Explanation = Pick<ExplainReport, 'summary' | 'findings' | 'next'>;
 
 const findingsMax = 10;
 
-/** `report` must keep the verb's schema: readResult has seen to it. */
+/** `report` must be valid in the command's schema, which `readResult` has checked. */
 export function explanationOf(verb: ReportingCommand, report: object): Explanation {
   const explained = explain(verb, report);
   const { findings } = explained;
@@ -98,7 +99,7 @@ function ofCheck(report: CheckReport): Explanation {
   });
   const states = runs.reduce((sum, { distinct }) => sum + distinct, 0);
   const searched = `${states} states in ${runs.length} ${runs.length === 1 ? 'model' : 'models'}`;
-  // A search that ended early says nothing of what lies beyond.
+  // Only an exhaustive search shows that an action is never taken.
   const unreached = runs
     .filter(({ exhaustive }) => exhaustive)
     .flatMap(({ neverTaken, cfg }) =>
@@ -232,7 +233,7 @@ function ofDoctor({ findings, verdict }: DoctorReport): Explanation {
   };
 }
 
-/** Results that are seldom a failure: their verdict, and what they say of it. */
+/** The fallback for commands that rarely fail: reports the verdict, and the message or reason. */
 function ofAny(verb: string, report: object): Explanation {
   const { verdict, message, reason } = report as Record<string, unknown>;
   const said = [message, reason].filter((each) => typeof each === 'string');
@@ -250,7 +251,7 @@ interface TlcReport {
   readonly back?: CheckRun['back'];
 }
 
-/** The counterexample of a result, as text. */
+/** Formats the counterexample of a report as text. */
 function behaviourOf(report: TlcReport, trace: CheckRun['trace']): string {
   const { verdict, kind, property, message, lasso, back } = report;
   const steps = trace.map(({ action, args = [], state }, index): TlcTraceStep => {
@@ -270,9 +271,9 @@ function behaviourOf(report: TlcReport, trace: CheckRun['trace']): string {
   );
 }
 
-/** The shell command that repeats a run. */
+/** Builds the shell command that repeats a run. */
 function command(verb: string, subject: string | undefined, rest: readonly string[] = []): string {
-  // A path that begins with a dash would be taken for a flag.
+  // A path that begins with a dash would be parsed as a flag.
   const own = subject?.startsWith('-') === true ? `./${subject}` : subject;
   const words = ['bisim', verb, ...(own === undefined ? [] : [own]), ...rest];
   return words.map(shellWord).join(' ');

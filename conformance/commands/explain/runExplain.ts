@@ -45,11 +45,13 @@ const next = 'Pass the saved JSON output of a subcommand: bisim check SPEC --jso
 
 interface ReadResult {
   readonly verb: ReportingCommand;
-  /** Valid in the command's schema. */
+  /** Valid according to the command's schema. */
   readonly report: Readonly<Record<string, unknown>>;
 }
 
-/** Accepts only an object that is valid in the schema that it names. `-` is the standard input. */
+/**
+ * Reads a report, which must be valid according to the schema that it names. `-` is standard input.
+ */
 async function readResult(path: string, cwd: string): Promise<ReadResult> {
   const name = path === '-' ? 'the standard input' : path;
   const json = parse(readText(path, cwd), name);

@@ -1,4 +1,4 @@
-/** The schema of a verb's --json output, as an outcome: the schema is the text and the report. */
+/** Implements `bisim schema`, which prints the JSON Schema of a subcommand's --json output. */
 import { z } from 'zod';
 import { exitCodes } from '../../report/exitCodes.ts';
 import type { Outcome } from '../../report/outcome.ts';

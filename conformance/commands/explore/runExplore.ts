@@ -1,4 +1,4 @@
-/** The body of `bisim explore`: serves the explorer, or writes its offline page. */
+/** Implements `bisim explore`, which serves the explorer or writes its offline page. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { resolve } from 'node:path';
@@ -55,7 +55,7 @@ function checkOut({ out, exec, port }: ExploreFlags): void {
       'Omit one of them.',
     );
   }
-  // `--out Spec.tla result.json` must not replace the spec.
+  // `--out Spec.tla result.json` must not overwrite the spec.
   if (!/\.html?$/i.test(out))
     throw new UsageError('out', `--out ${out} is not an HTML file`, 'End its name in .html.');
 }

@@ -1,4 +1,4 @@
-/** The project of `bisim init --async`: a lease with a timer and an asynchronous store. */
+/** The example project of `bisim init --async`: a lease with a timer and an asynchronous store. */
 const spec = String.raw`------------------------------- MODULE Lease -------------------------------
 (***************************************************************************)
 (* A lease that expires unless it is released first.  Time is counted in   *)
@@ -178,7 +178,7 @@ export default defineConfig({
 
 const json = (value: unknown): string => `${JSON.stringify(value, null, 2)}\n`;
 
-/** Keyed by path from the project's folder. */
+/** The example's files, by path relative to the project directory. */
 export const asyncFiles: Readonly<Record<string, string>> = {
   'specs/Lease.tla': spec,
   'specs/Lease.cfg': cfg,

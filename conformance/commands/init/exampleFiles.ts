@@ -1,12 +1,13 @@
 /**
- * The project that `bisim init` writes: a lock with a line of waiting clients, as spec, code, binding,
- * test and CI. Small on purpose: it is read once and then replaced. What must hold: it passes as it is.
+ * The example project that `bisim init` writes: a lock with a queue of waiting clients, with its
+ * spec, code, binding and test. It is deliberately small, because users read it once and then
+ * replace it. It must pass all checks as generated.
  */
 const spec = String.raw`-------------------------------- MODULE Lock --------------------------------
 (***************************************************************************)
-(* A lock with a line of clients that wait for it.  Replace this module by *)
-(* your own protocol; keep Next as it is built: each line one action, over *)
-(* constant sets.  What depends on the state is chosen inside an action.   *)
+(* A lock with a line of waiting clients.  Replace this module with your   *)
+(* own protocol, but keep the form of Next: one action per line, over      *)
+(* constant sets.  Choose state-dependent values inside an action.         *)
 (***************************************************************************)
 EXTENDS Naturals, Sequences
 
@@ -199,14 +200,14 @@ const tsconfig = {
 
 const json = (value: unknown): string => `${JSON.stringify(value, null, 2)}\n`;
 
-/** The spec alone, for the examples in other languages. */
+/** Only the spec and its model, for the examples in other languages. */
 export const specFiles: Readonly<Record<string, string>> = {
   'specs/Lock.tla': spec,
   'specs/Lock.cfg': cfg,
   'specs/models.json': json({ models: models.models }),
 };
 
-/** The example itself, by path from the project's folder. */
+/** The example's files, by path relative to the project directory. */
 export const exampleFiles: Readonly<Record<string, string>> = {
   'specs/Lock.tla': spec,
   'specs/Lock.cfg': cfg,
@@ -221,16 +222,16 @@ export const exampleFiles: Readonly<Record<string, string>> = {
 export interface SurroundingFile {
   readonly path: string;
   readonly text: string;
-  /** Where one of these is there, it is kept and the file is not written. */
+  /** If any of these files exists, it is kept and this file is not written. */
   readonly instead: readonly string[];
-  /** What to see to then. */
+  /** The advice to print in that case. */
   readonly note: string;
 }
 
 const configsOf = (name: string): string[] =>
   ['ts', 'mts', 'cts', 'js', 'mjs', 'cjs'].map((ending) => `${name}.config.${ending}`);
 
-/** What most projects have one of already. */
+/** Tool configuration files, which most existing projects already have. */
 export const surroundingFiles: readonly SurroundingFile[] = [
   {
     path: 'vitest.config.mts',

@@ -1,7 +1,11 @@
 /**
- * `bisim init`: a project that works, in a folder that may have one already. What must hold: no file
- * that is there is changed; either the whole example is written or, where any of it is in the way, none.
- * What a project has of its own (package.json, tsconfig.json, …) is kept, and what it lacks is told.
+ * Implements `bisim init`, which writes a working example into a new or existing project.
+ *
+ * Invariants:
+ * - No existing file is changed.
+ * - Either the whole example is written or, if any of its files already exists, none of it.
+ * - The project's own configuration (package.json, tsconfig.json, …) is kept, and the output lists
+ *   what to add to it.
  */
 import { existsSync, lstatSync, rmdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
@@ -28,7 +32,7 @@ import { makeFolder } from '../../sources/makeFolder.ts';
 export interface InitOptions {
   readonly folder: string;
   readonly cwd: string;
-  /** The version of bisim that the project is to have. */
+  /** The version of bisim that the project will depend on. */
   readonly version: string;
   readonly kind?: keyof typeof examples;
 }
@@ -91,7 +95,10 @@ export function refuseExisting(folder: string, paths: readonly string[]): void {
   );
 }
 
-/** If a write fails, everything written so far is removed. */
+/**
+ * Writes all files. If a write fails, everything written so far is removed, unless the cause is a
+ * concurrent `bisim init`.
+ */
 export function writeAll(folder: string, files: Readonly<Record<string, string | Buffer>>): void {
   const written: string[] = [];
   const folders: string[] = [];
@@ -115,7 +122,7 @@ export function writeAll(folder: string, files: Readonly<Record<string, string |
   }
 }
 
-/** The deepest first. */
+/** Lists the directories on a path that do not exist yet, deepest first. */
 const missingFolders = (path: string): string[] =>
   existsSync(path) || dirname(path) === path ? [] : [path, ...missingFolders(dirname(path))];
 
@@ -125,7 +132,7 @@ function takeBack(files: readonly string[], folders: readonly string[]): void {
     try {
       rmdirSync(folder);
     } catch {
-      // It was never made, or somebody else has put something there since.
+      // The directory was never created, or another process has since put files in it.
     }
   }
 }
@@ -162,7 +169,10 @@ export function exists(path: string): boolean {
   return lstatSync(path, { throwIfNoEntry: false }) !== undefined;
 }
 
-/** The nearest thing on the way that exists must be a folder: the others are made. */
+/**
+ * Throws unless the nearest existing ancestor of the path, or the path itself, is a directory. The
+ * missing ones are created later.
+ */
 export function requireFolder(folder: string): void {
   let at = folder;
   while (!existsSync(at) && at !== dirname(at)) at = dirname(at);

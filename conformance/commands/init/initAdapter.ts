@@ -1,4 +1,7 @@
-/** `bisim init --language`: the example lock with its code and adapter in another language. */
+/**
+ * Implements `bisim init --language`, which writes the example lock with its code and adapter in
+ * another language.
+ */
 import { join, resolve } from 'node:path';
 import type { Outcome } from '../../report/outcome.ts';
 import type { AdapterExample } from './adapters/adapterExample.ts';
@@ -19,7 +22,7 @@ export interface InitAdapterOptions {
   readonly language: Language;
 }
 
-/** It imports nothing, so the project needs no package.json or node_modules. */
+/** The config imports nothing, so the project needs no package.json or node_modules. */
 const config = (command: string): string => `export default {
   rooms: [{ specs: 'specs', exec: '${command}' }],
 };

@@ -1,6 +1,7 @@
 /**
- * What `bisim init --pluscal` writes in the place of files of the same names: the lock as a PlusCal
- * algorithm, with its translation, and a binding of its labels. What must hold: it passes as it is.
+ * The example project of `bisim init --pluscal`: the lock as a PlusCal algorithm with its
+ * translation, and a binding to its labels. These files replace those of the same name in the
+ * default example. It must pass all checks as generated.
  */
 import { exampleFiles } from './exampleFiles.ts';
 

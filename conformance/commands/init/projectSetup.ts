@@ -1,8 +1,11 @@
-/** How a project of `bisim init` is installed: its package manager, its package.json and its CI workflow. */
+/**
+ * Generates the setup of a `bisim init` project: its package manager commands, package.json and CI
+ * workflow.
+ */
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 
-/** What differs between a scaffold for npm and one for pnpm. */
+/** The commands and files that differ between npm and pnpm. */
 interface PackageManager {
   readonly name: 'npm' | 'pnpm';
   readonly add: string;
@@ -39,7 +42,10 @@ function pnpm(version: string): PackageManager {
   };
 }
 
-/** The one whose lockfile is in `folder`, or else the one that started this process. */
+/**
+ * Detects the package manager. A package-lock.json means npm; otherwise it is pnpm if pnpm started
+ * this process or has a lockfile in `folder`.
+ */
 export function packageManagerOf(folder: string): PackageManager {
   if (existsSync(join(folder, 'package-lock.json'))) return npm;
   const major = /^pnpm\/(\d+)/.exec(process.env['npm_config_user_agent'] ?? '')?.[1];
@@ -48,7 +54,7 @@ export function packageManagerOf(folder: string): PackageManager {
 }
 
 const vitestRange = '^4.0.0';
-/** The last line of TypeScript whose parser can be called: `bisim mutate` needs it. */
+/** The last major version of TypeScript with a parser API, which `bisim mutate` needs. */
 const typescriptRange = '^6.0.0';
 
 /** bisim is always a file dependency: in a registry, its name could belong to another package. */
@@ -76,7 +82,9 @@ export function needsToolkit(manifest: string): boolean {
   return /^(?:file:|link:)?(?:\.\.|~?\/|[A-Za-z]:)/.test(source);
 }
 
-/** The commands that add what an existing package.json lacks. */
+/**
+ * Returns the commands that add the missing dependencies and scripts to an existing package.json.
+ */
 export function missingParts(manifest: string, toolkit: string, manager: PackageManager): string[] {
   const { scripts = {}, ...packages } = readManifest(manifest);
   const known = { ...packages.dependencies, ...packages.devDependencies };

@@ -1,6 +1,6 @@
 /**
- * Packs the running copy of bisim, however it was installed. `npm pack` would rebuild a clone, and npm
- * need not be present.
+ * Packs the running copy of bisim into a tarball, however it was installed. `npm pack` is not used,
+ * because it would rebuild a cloned repository and npm may not be installed.
  */
 import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** The body of `bisim mutate`: from flags to options, and from the report to an outcome. */
+/** Implements `bisim mutate`: converts the flags to options, and the report to an outcome. */
 import { availableParallelism } from 'node:os';
 import { bindingFiles } from '../../model/bindingFiles.ts';
 import { columns } from '../../report/columns.ts';
@@ -89,7 +89,7 @@ const percent = (score: number | null): string =>
   score === null ? 'none' : `${(Math.floor(score * 1_000) / 10).toFixed(1)} %`;
 
 const titles = {
-  hole: 'Holes: behaviour changed, and nothing saw it',
+  hole: 'Holes: behaviour changed, but no check detected it',
   unknown: 'Could not be judged',
   outside: "Outside the model's bounds: never evaluated in it",
   equivalent: 'Equivalent in this model: no state, step or result differs',
@@ -119,12 +119,12 @@ function textOf(report: MutateReport): string {
   return `${lines.join('\n')}\n`;
 }
 
-/** Which model checker judged how many spec mutants. */
+/** Reports how many spec mutants each model checker evaluated. */
 function judges(mutants: readonly MutantRow[]): string[] {
   const by = (who: MutantRow['judgedBy']): number =>
     mutants.filter(({ judgedBy }) => judgedBy === who).length;
   const [engine, tlc] = [by('engine'), by('tlc')];
-  return engine + tlc === 0 ? [] : [`Of the spec's, ${engine} judged by the engine, ${tlc} by TLC`];
+  return engine + tlc === 0 ? [] : [`Spec mutants: ${engine} judged by the engine, ${tlc} by TLC`];
 }
 
 /** Counts the verdicts of each mutation operator. */

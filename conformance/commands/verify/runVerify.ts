@@ -1,6 +1,6 @@
 /**
- * The body of `bisim verify`. With --json it prints one object of verify's own schema, even if
- * nothing could be run.
+ * Implements `bisim verify`. With --json it prints one object in the verify report's schema, even
+ * if nothing could be run.
  */
 import { exitCodes } from '../../report/exitCodes.ts';
 import type { Outcome } from '../../report/outcome.ts';

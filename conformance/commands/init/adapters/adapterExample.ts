@@ -1,4 +1,6 @@
-/** What `bisim init --language` writes for one language, beside the spec of the lock. */
+/**
+ * The files that `bisim init --language` writes for one language, in addition to the lock's spec.
+ */
 export interface AdapterExample {
   /** The argument of `--exec`, run from the project's directory. */
   readonly command: string;

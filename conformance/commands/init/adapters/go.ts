@@ -158,7 +158,10 @@ func serve[S, C, V, A any](
 }
 `;
 
-/** A template literal cannot hold the backquotes of Go's struct tags. */
+/**
+ * A template literal cannot contain the backquotes of Go's struct tags, so the sources above use
+ * `~`.
+ */
 const withTags = (source: string): string => source.replaceAll('~', '`');
 
 export const go: AdapterExample = {
