@@ -1,5 +1,6 @@
-// Turns an action of the next-state relation into a search of its own, for the steps whose arguments
-// pass a filter. If every filter accepts everything, the actions together find exactly what Next does.
+// Builds a separate successor search for one action of the next-state relation, restricted to the
+// steps whose arguments pass a filter. If every filter accepts everything, the actions together
+// find exactly the steps of Next.
 
 import type { Leaf } from '../spec/nextLeaves.ts';
 import { RouteFinder, type ArgumentLayer, type Route, type RouteLayer } from '../spec/routes.ts';
@@ -12,31 +13,31 @@ export interface ActionRoute extends Route {
   readonly instead?: (filters: readonly Parameter[]) => Term;
 }
 
-/** An action, with every way in which Next reaches it. */
+/** An action, with every route by which Next reaches it. */
 export interface Action {
   readonly name: string;
   readonly params: readonly string[];
   readonly routes: readonly ActionRoute[];
 }
 
-/** A term whose parameters are `ArgumentFilter`s. */
+/** A term that finds an action's steps. Its parameters, `given`, are bound to `ArgumentFilter`s. */
 export interface ActionSteps {
   readonly given: readonly Parameter[];
   readonly term: Term;
 }
 
-/** What compiled code asks about one argument of an action. */
+/** Restricts one argument of an action. Compiled code calls these methods. */
 export interface ArgumentFilter {
-  /** The elements of a quantifier's set that the argument may be. */
+  /** Returns the elements of a quantifier's set that the argument may take. */
   narrow(set: Value): Value;
   /**
-   * BehaviourInfo before the action, where an operand like `Head(queue)` may have no value because a guard
-   * is false. Computed operands are therefore checked again after it, with `isFinal`.
+   * Called before the action, where an operand like `Head(queue)` may have no value because a guard
+   * is false. Computed operands are therefore checked again after the action, with `isFinal`.
    */
   accepts(operand: () => Value, isFinal: boolean): boolean;
 }
 
-/** Whether a parameter is a filter, which is not part of the spec. */
+/** Whether a parameter ID denotes an argument filter rather than a parameter of the spec. */
 export const isGivenId = (id: string): boolean => id.startsWith('given ');
 
 export const builtin = (name: string, args: readonly Term[], span: Span): Term => ({
@@ -54,14 +55,14 @@ export const parameter = ({ id, name }: Parameter, span: Span): Term => ({
   span,
 });
 
-/** The test that a filter accepts a value. */
+/** Builds the term that tests whether a filter accepts a value. */
 export function accepts(filter: Parameter, value: Term, isFinal = true): Term {
   const { span } = value;
   const args = [parameter(filter, span), value, builtin(isFinal ? 'TRUE' : 'FALSE', [], span)];
   return builtin('$Accepts', args, span);
 }
 
-/** The route to a leaf of Next, on which the operands with these names are filtered. */
+/** Returns the route to a leaf of Next, with a filter on each operand that `params` names. */
 export function leafRoute(syntax: SpecSyntax, leaf: Leaf, params: readonly string[]): Route {
   const finder = new RouteFinder(syntax, new Set());
   const declared = leaf.operator === undefined ? [] : syntax.parameters(leaf.operator);

@@ -1,5 +1,6 @@
-// Translates a cfg into terms: the initial predicate, the next-state relation and the properties. Each part is
-// either decided by a safety check or listed among those that only TLC can check.
+// Translates a cfg into terms: the initial predicate, the next-state relation and the properties.
+// Each part is either decided by a safety check, or listed among those that a safety check cannot
+// decide.
 
 import { isNextName } from '../spec/behaviourSpec.ts';
 import type { Cfg } from '../spec/cfg.ts';
@@ -9,14 +10,14 @@ import { formOf } from './compile/setForm.ts';
 import { UnsupportedError } from './refused.ts';
 import type { Operator, Term, TermReader } from './term.ts';
 
-/** A part of a formula, under the INSTANCEs around it, innermost last. */
+/** A subformula, with the INSTANCEs that enclose it, innermost last. */
 export interface Part {
   readonly term: Term;
   readonly instances: readonly Extract<Term, { kind: 'instance' }>[];
 }
 
 export interface Property extends Part {
-  /** Of the cfg. */
+  /** The name by which the cfg refers to the property. */
   readonly name: string;
 }
 
@@ -24,27 +25,27 @@ export interface Behaviour {
   readonly initial: readonly Part[];
   readonly next: Part | undefined;
   readonly invariants: readonly Property[];
-  /** Of initial states alone. */
+  /** State predicates among the PROPERTIES, which are checked only in initial states. */
   readonly beginnings: readonly Property[];
-  /** Of each step. */
+  /** Action properties, which are checked on every step. */
   readonly steps: readonly Property[];
   readonly constraints: readonly Property[];
   readonly stepConstraints: readonly Property[];
-  /** With a host: evaluated after the search. */
+  /** Evaluated after the search. Empty without a host. */
   readonly postconditions: readonly Property[];
   /** The temporal conjuncts of the specification, other than [][Next]_v. */
   readonly fairness: readonly Part[];
-  /** States of which these have the same value are one. */
+  /** States in which the VIEW has the same value are equivalent. */
   readonly view: Property | undefined;
-  /** Permutations of model values: what they turn into one another is one. */
+  /** A set of permutations of model values. States that they map to one another are equivalent. */
   readonly symmetry: Property | undefined;
-  /** What the cfg asks of a search that it does not do. */
+  /** Descriptions of the cfg's features that the engine's search does not support. */
   readonly beyond: readonly string[];
-  /** Properties that speak of whole behaviours. */
+  /** Temporal properties, which can be decided only on whole behaviours. */
   readonly temporal: readonly Property[];
 }
 
-/** TLC knows them, and ends where it meets one. */
+/** TLC parses these operators, but fails when it has to evaluate one. */
 const unknownToTlc: ReadonlySet<string> = new Set(['$TemporalExists', '$TemporalForall', '-+->']);
 const temporalOperators: ReadonlySet<string> = new Set([
   '[]',
@@ -70,14 +71,14 @@ function speaksOf(names: ReadonlySet<string>, term: Term, seen = new Set<string>
 
 export const isTemporal = (term: Term): boolean => speaksOf(temporalOperators, term);
 
-/** A cfg may put another definition in the place of an operator's. */
+/** Returns an operator's body, which the cfg may have replaced with another definition. */
 type BodyOf = (operator: Operator) => Term;
 
 /** TLC applies `Name <- [Module] Other` where the spec uses Name, but not where a section of the cfg does. */
 export const keepsOwnBody = ({ id }: Operator, { moduleOverrides }: Declared): boolean =>
   moduleOverrides?.has(id) === true;
 
-/** Conjuncts, looked for in what names a temporal formula. */
+/** Splits a formula into its conjuncts, expanding the names of temporal formulas. */
 function conjuncts({ term, instances }: Part, bodyOf: BodyOf): readonly Part[] {
   const into = (inner: Term): readonly Part[] => conjuncts({ term: inner, instances }, bodyOf);
   if (term.kind === 'builtin' && (term.name === '\\land' || term.name === '$ConjList'))
@@ -89,15 +90,16 @@ function conjuncts({ term, instances }: Part, bodyOf: BodyOf): readonly Part[] {
   return [{ term, instances }];
 }
 
-/** What stands under a `[]`. */
+/** Returns the operand of `[]`, or undefined for any other formula. */
 const always = ({ term, instances }: Part): Part | undefined =>
   term.kind === 'builtin' && term.name === '[]' ? { term: term.args[0]!, instances } : undefined;
 
 const isStep = ({ term }: Part): boolean => term.kind === 'builtin' && term.name === '$SquareAct';
 
 /**
- * The `[]P` (or, with `ofSteps`, the `[][A]_v`) within \A, LET and calls, each without its `[]`.
- * Unlike liveness, these also apply to unfair behaviours and to the step that leaves a constraint.
+ * Extracts each `[]P` (or, with `ofSteps`, each `[][A]_v`) nested in \A, LET and calls, without its
+ * `[]`. Unlike liveness, these also apply to unfair behaviours and to the step that violates a
+ * constraint.
  */
 function nestedSafety(
   term: Term,
@@ -149,8 +151,9 @@ class Reading {
 }
 
 /**
- * To TLC `c_1` has the type `c`, and it may stop where that meets a value of another type: whether it does depends on
- * which of its sets happen to be sorted by then.
+ * Describes the first typed model value in the cfg, which the engine does not support. TLC gives
+ * `c_1` the type `c`, and may fail when it compares that with a value of another type. Whether it
+ * does depends on which of its sets happen to be sorted at that point.
  */
 export function typedModelValue({ constants }: Cfg): string | undefined {
   const typed = constants
@@ -160,13 +163,16 @@ export function typedModelValue({ constants }: Cfg): string | undefined {
   return typed && `the typed model value ${typed.text}`;
 }
 
-/** TLC takes none but an operator's value, and that only as a list of its elements. */
+/**
+ * Describes a SYMMETRY that TLC would reject. TLC accepts only an operator application whose value
+ * is an explicitly enumerated set.
+ */
 function oddSymmetry(symmetry: Property | undefined, declared: Declared): string | undefined {
   if (symmetry === undefined) return undefined;
   const { term, name } = symmetry;
   return 'args' in term && formOf(term, declared) === 'listed'
     ? undefined
-    : `such a SYMMETRY as ${name}`;
+    : `the form of the SYMMETRY ${name}`;
 }
 
 export function readBehaviour(
@@ -177,7 +183,7 @@ export function readBehaviour(
 ): Behaviour {
   const bodyOf: BodyOf = (operator) => {
     if (declared.values.has(operator.id))
-      throw new UnsupportedError(`a value in the place of ${operator.name}`, operator.span);
+      throw new UnsupportedError(`a value substituted for ${operator.name}`, operator.span);
     return (declared.operators.get(operator.id) ?? operator).body;
   };
   const named = (name: string): Term => {
@@ -198,7 +204,8 @@ export function readBehaviour(
     (isLivenessChecked ? parts : []).flatMap((part) =>
       nestedSafety(part.term, ofSteps, declared).map((term) => ({ ...part, term })),
     );
-  // TLC rejects these too. As assumptions, they could rule out every behaviour.
+  // TLC rejects safety formulas among the fairness conditions too. As assumptions, they could rule
+  // out every behaviour.
   const [assumed] = [...safetyIn(fairness, false), ...safetyIn(fairness, true)];
   if (assumed !== undefined)
     throw new UnsupportedError(
@@ -264,9 +271,10 @@ function dynamics(
     if (next === undefined || (isNext(action) && !isNext(next.term)))
       next = { ...inner, term: action };
   }
-  // Its steps stand where they were not found.
+  // Without a [][Next]_v, the next-state relation must be inside a temporal conjunct of a form that
+  // is not recognized here.
   const unread = next === undefined ? parts.find(({ term }) => isTemporal(term)) : undefined;
-  if (unread !== undefined) throw new UnsupportedError('such a specification', unread.term.span);
+  if (unread !== undefined) throw new UnsupportedError('this form of specification', unread.term.span);
   const fairness = parts.filter((part) => isTemporal(part.term) && !isStep(always(part) ?? part));
   return { initial, next, fairness, beyond };
 }

@@ -1,5 +1,7 @@
-// Which states TLC counts as one: those with the same VIEW, and those that a permutation of model values turns into one
-// another. Invariants: a state is new if and only if it is the first of its class.
+// Groups states into the equivalence classes that TLC uses: states with the same VIEW, or states
+// that a SYMMETRY permutation of model values maps to one another.
+//
+// Invariant: a state counts as new if and only if it is the first of its class.
 
 import type { Program } from './program.ts';
 import { EvaluationError, UnsupportedError } from './refused.ts';
@@ -10,7 +12,7 @@ import { Atom, FcnLike, setOf, show, type Value } from './value/value.ts';
 
 type Permutation = ReadonlyMap<Value, Value>;
 
-/** TLC goes through all of them for each state; nobody waits for more. */
+/** TLC applies every permutation to every state, so a larger group is impractically slow. */
 const permutationsMax = 50_000;
 
 function permutationOf(value: Value): Permutation {
@@ -18,11 +20,12 @@ function permutationOf(value: Value): Permutation {
   const pairs = domain.keys.map((key, i) => [key, values[i]!] as const);
   const other = pairs.flat().find((each) => !(each instanceof Atom && each.isModel));
   if (other !== undefined)
-    throw new EvaluationError(`a SYMMETRY of ${show(other)}, which is no model value`);
-  // What else TLC takes makes no classes: which states it keeps depends on how it sorts them.
+    throw new EvaluationError(`a SYMMETRY of ${show(other)}, which is not a model value`);
+  // TLC accepts other functions too, but they define no equivalence classes: which states it keeps
+  // then depends on its sort order.
   const isPermutation = pairs.length > 0 && domain.keys.every((key) => values.includes(key));
   if (isPermutation) return new Map(pairs.filter(([from, to]) => from !== to));
-  throw new UnsupportedError(`a SYMMETRY with ${show(value)}, which is no permutation`);
+  throw new UnsupportedError(`a SYMMETRY with ${show(value)}, which is not a permutation`);
 }
 
 const after = (first: Permutation, second: Permutation): Permutation => {
@@ -39,7 +42,7 @@ const keyOf = (permutation: Permutation): string =>
     .sort()
     .join();
 
-/** All that the given ones make one after the other; the one that leaves everything as it is first. */
+/** Returns the group that the permutations generate under composition, with the identity first. */
 function groupOf(given: readonly Permutation[]): readonly Permutation[] {
   let group = new Map<string, Permutation>([['', new Map()]]);
   const makers: Permutation[] = [];
@@ -47,7 +50,7 @@ function groupOf(given: readonly Permutation[]): readonly Permutation[] {
     if (group.has(keyOf(maker))) continue;
     makers.push(maker);
     group = new Map(group);
-    // A map goes on to what is added meanwhile.
+    // A Map iterator also visits the entries that are added during iteration.
     for (const each of group.values()) {
       for (const made of makers.map((by) => after(each, by))) group.set(keyOf(made), made);
       if (group.size > permutationsMax)
@@ -65,11 +68,17 @@ function permuted(value: Value, by: Permutation): Value {
   return fromPairs(domain.keys.map((key, i) => [permuted(key, by), permuted(values[i]!, by)]));
 }
 
-/** Of all that permutations make of a state: the one whose values were numbered first. */
+/**
+ * A set of states up to symmetry. Each class is represented by its permuted state with the
+ * lexicographically smallest value IDs.
+ */
 class Symmetric {
   readonly #seen: StateTable;
   readonly #permutations: readonly Permutation[];
-  /** By permutation, then by the number of a value, the number of what becomes of it. */
+  /**
+   * Caches the ID of each permuted value, indexed by permutation and then by the ID of the original
+   * value.
+   */
   readonly #images: readonly number[][];
 
   constructor(width: number, permutations: readonly Permutation[]) {
@@ -100,7 +109,10 @@ class Symmetric {
   }
 }
 
-/** Tells of each state that the program has just found; undefined where equal states alone are one. */
+/**
+ * Returns a function that records the state that the program has just found, and reports whether it
+ * is the first of its class. Returns undefined if no VIEW or SYMMETRY is in effect.
+ */
 export function classesOf({
   next,
   variables,
@@ -116,7 +128,8 @@ export function classesOf({
   if (symmetry === undefined) return undefined;
   const given = elements(symmetry()).map(permutationOf);
   if (given.length === 0) throw new EvaluationError('a SYMMETRY without any permutation');
-  // TLC takes each operand for a set of one element then, warns, and goes on without.
+  // In this case TLC assumes that each operand is a singleton set, warns, and continues without
+  // symmetry.
   if (given.length <= (behaviour.symmetryOperands ?? 0)) return undefined;
   const symmetric = new Symmetric(variables.length, groupOf(given));
   return () => symmetric.isNew(next);

@@ -1,5 +1,7 @@
-// What constants are under a cfg, as text: without a start of Java once the spec was read. Invariants: it answers as
-// TLC would, or not at all.
+// Evaluates constants under a cfg, as TLA+ text, without starting Java once the spec has been
+// parsed.
+//
+// Invariant: it returns either the values that TLC would compute, or undefined.
 
 import type { ConstantsBy } from '../spec/arguments.ts';
 import { formatCfg } from '../spec/cfg.ts';

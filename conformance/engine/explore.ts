@@ -1,5 +1,5 @@
-// Breadth-first search of a model. Without a violation it counts as many states and levels as TLC, and
-// TLC finds every violation that it finds.
+// Breadth-first search of a model. If there is no violation, it counts as many states and levels as
+// TLC does. Every violation that it finds, TLC finds too.
 
 import { Int32List } from '../value/int32List.ts';
 import { classesOf } from './classes.ts';
@@ -10,19 +10,23 @@ import { runYielding, type Limits } from './turns.ts';
 import type { Value } from './value/value.ts';
 import { variableBit } from './variableBit.ts';
 
-/** Beyond this many entries, the cache must save one evaluation for each further one. */
+/**
+ * A property cache gets this many entries for free. Beyond that, it must have one hit for each
+ * further entry.
+ */
 const trialMax = 2_000;
 const keptMax = 200_000;
 
 /**
- * The values on which a property has held. Most properties read few variables, which have few
- * combinations, so a refinement would otherwise be evaluated alike for thousands of steps.
+ * Caches the values of variables on which a property has held. Most properties read few variables,
+ * which have few combinations, so a refinement would otherwise repeat the same evaluation for
+ * thousands of steps.
  */
 class PropertyCache {
   readonly #variables: readonly number[];
   readonly #isOfSteps: boolean;
   readonly #row: Value[] = [];
-  /** Undefined if caching does not pay. */
+  /** Undefined once caching has proved not worthwhile. */
   #table: StateTable | undefined;
   #spared = 0;
 
@@ -34,7 +38,7 @@ class PropertyCache {
     if (this.#variables.length < o.width) this.#table = new StateTable(width, o.numbered);
   }
 
-  /** Whether the values were seen before. They are recorded if not. */
+  /** Records the values that the property reads, and returns whether they were already recorded. */
   was(now: readonly Value[], next: readonly Value[]): boolean {
     const table = this.#table;
     if (table === undefined) return false;
@@ -54,23 +58,31 @@ class PropertyCache {
 
 export interface Explored {
   readonly verdict: 'ok' | 'deadlock' | 'violated';
-  /** The property that does not hold. */
+  /** The violated property. */
   readonly property?: string;
-  /** Something else is wrong as near: which of both TLC meets first is not known. */
+  /**
+   * Set if a different violation exists at the same depth, so that it is unknown which one TLC
+   * finds first.
+   */
   readonly isOneOfSeveral?: boolean;
   readonly distinct: number;
   readonly generated: number;
   readonly depth: number;
-  /** Of what is wrong: the states on the way there. */
+  /**
+   * The counterexample: the states from an initial state to the violation. Empty if there is none.
+   */
   readonly trace: readonly (readonly Value[])[];
 }
 
-/** Ends the search from within. */
+/** Thrown to end the search at a violation or deadlock. */
 class Found extends Error {
   constructor(
     readonly verdict: Exclude<Explored['verdict'], 'ok'>,
     readonly property: string | undefined,
-    /** The state before, and the last one where it stands in no table. */
+    /**
+     * The index of the last state of the trace that is in the state table, or -1. `last` is one
+     * further state, which need not be in the table.
+     */
     readonly from: number,
     readonly last: readonly Value[] | undefined,
   ) {
@@ -80,18 +92,18 @@ class Found extends Error {
 
 export interface ExploreOptions {
   readonly checkDeadlock: boolean;
-  /** Looks for something else as near as what is wrong. */
+  /** After a violation, continues through the current level to look for a different one. */
   readonly isWholeLevel?: boolean;
   /** Called with all states after a search that found no error. */
   readonly onComplete?: (states: StateTable) => void;
   /**
-   * Called at fixed intervals of states with the number of distinct states found, and the depth up to
-   * which all states have been found. An error that it throws ends the search.
+   * Called at fixed intervals of states with the number of distinct states found, and the depth up
+   * to which all states have been found. If it throws, the search ends with that error.
    */
   readonly onProgress?: (distinct: number, depth: number) => void;
 }
 
-/** So many steps are taken between looks at the clock. */
+/** The search yields after expanding this many states, so that the caller can check its limits. */
 const statesATurn = 32;
 const bitsMax = 31;
 
@@ -101,17 +113,22 @@ class Search {
   readonly #program: Program;
   readonly #states: StateTable;
   readonly #parents = new Int32List();
-  /** Of the state just found, where not each counts for itself. */
+  /** Tests the state just found. Undefined unless a VIEW or SYMMETRY merges states. */
   #isFirstOfClass: (() => boolean) | undefined;
   #generated = 0;
   #depth = 0;
   #from = -1;
   readonly #now: Value[] = [];
-  /** Claims on steps that were asked of one from this state which leaves their variables alone. */
+  /**
+   * A bit for each action property that was already evaluated on a step from the current state that
+   * leaves its variables unchanged.
+   */
   #asked = 0;
   readonly #invariantsAsked: readonly PropertyCache[];
   readonly #stepsAsked: readonly PropertyCache[];
-  /** The state just found stands in the table: its values have their numbers. */
+  /**
+   * Whether the state just found is in the state table, so that its values are already interned.
+   */
   #isNumbered = false;
   readonly #isWholeLevel: boolean;
   #wrong: Found | undefined;
@@ -128,7 +145,7 @@ class Search {
     this.#stepsAsked = asked(program.steps, true);
   }
 
-  /** Stops now and then, for whoever wants to look at the clock. */
+  /** Runs the search, yielding periodically so that the caller can check its limits. */
   *run(o: ExploreOptions): Generator<void, Explored> {
     try {
       yield* this.#all(o);
@@ -206,11 +223,12 @@ class Search {
     const isKnown = isInside && this.#isKnown();
     this.#isNumbered = isInside && this.#isFirstOfClass === undefined;
     const changed = this.#changes();
-    // The state before has all invariants.
+    // Only invariants that read a changed variable need checking, because the predecessor satisfies
+    // them all.
     if (isKnown || this.#ask(invariants, changed)) this.#askSteps(steps, changed);
   }
 
-  /** A bit for each variable that may have another value. */
+  /** Returns a bit for each variable that the step may have changed. */
   #changes(): number {
     const now = this.#now;
     const { next } = this.#program;
@@ -219,6 +237,7 @@ class Search {
     return changed;
   }
 
+  /** Adds the state just found unless it is known, and returns whether it was known. */
   #isKnown(): boolean {
     if (this.#isFirstOfClass?.() === false) return true;
     if (this.#states.add(this.#program.next) < 0) return true;
@@ -226,7 +245,10 @@ class Search {
     return false;
   }
 
-  /** As TLC does, up to the first that does not hold. What speaks of unchanged variables alone does. */
+  /**
+   * Checks state predicates in order and, like TLC, stops at the first that is false. Skips those
+   * that read only unchanged variables, since they still hold.
+   */
   #ask(claims: Program['invariants'], changed = -1): boolean {
     for (let i = 0; i < claims.length; i++) {
       const claim = claims[i]!;
@@ -237,7 +259,10 @@ class Search {
     return true;
   }
 
-  /** The same of steps: those from one state that leave all variables of a claim alone are one to it. */
+  /**
+   * Checks action properties. All steps from one state that leave a property's variables unchanged
+   * give the same result, so only the first of them is evaluated.
+   */
   #askSteps(claims: Program['steps'], changed: number): void {
     for (let i = 0; i < claims.length; i++) {
       const claim = claims[i]!;
@@ -250,7 +275,10 @@ class Search {
     }
   }
 
-  /** As long as nothing is wrong, all that was asked has held. */
+  /**
+   * Whether the cache shows that the property holds. The cache records evaluations, not results, so
+   * it is valid only until the first violation.
+   */
   #hasHeld(all: readonly PropertyCache[], claim: number): boolean {
     if (!this.#isNumbered || this.#wrong !== undefined) return false;
     return all[claim]!.was(this.#now, this.#program.next);
@@ -276,7 +304,10 @@ function searchOf(program: Program, o: ExploreOptions): Generator<void, Explored
   return new Search(program, o).run(o);
 }
 
-/** Throws `UnsupportedError` where the cfg wants more than a search: quotients, a condition at its end. */
+/**
+ * Searches the model synchronously. Throws `UnsupportedError` if the cfg needs an unsupported
+ * feature, such as a postcondition.
+ */
 export function explore(program: Program, o: ExploreOptions): Explored {
   const search = searchOf(program, o);
   for (;;) {
@@ -285,6 +316,6 @@ export function explore(program: Program, o: ExploreOptions): Explored {
   }
 }
 
-/** The same for a thread that others need too. */
+/** Like `explore`, but yields to the event loop periodically and enforces the limits. */
 export const exploreInTurns = (program: Program, o: ExploreOptions & Limits): Promise<Explored> =>
   runYielding(searchOf(program, o), o);

@@ -1,12 +1,12 @@
-// Compares the engine's values with observed ones. A value of the wrong type is a mismatch, never an
-// evaluation error.
+// Argument filters and helpers that compare the engine's values with observed ones. A value of the
+// wrong type is a mismatch, never an evaluation error.
 
 import type { ArgumentFilter } from './actionSteps.ts';
 import { isEvaluationFailure, EvaluationError, UnsupportedError } from './refused.ts';
 import { asSet, elements, isIn } from './value/sets.ts';
 import { Composite, emptySet, equal, setOf, type Value } from './value/value.ts';
 
-/** Undefined if the expression has no value. */
+/** Evaluates an expression, and returns undefined if it has no value. */
 export function valueIfAny<T>(evaluate: () => T): T | undefined {
   try {
     return evaluate();
@@ -27,7 +27,10 @@ export function isSame(value: Value, recorded: Value): boolean {
   }
 }
 
-/** A diagnosis evaluates more than the spec would, so an error only makes it less detailed. */
+/**
+ * Like `valueIfAny`, but also tolerates unsupported constructs and stack overflows. A diagnosis
+ * evaluates more than the spec would, so an error should only make it less detailed.
+ */
 export function ifEvaluable<T>(evaluate: () => T): T | undefined {
   try {
     return evaluate();

@@ -26,13 +26,16 @@ interface Shape extends Places {
   readonly domain: Domain;
 }
 
-/** Shapes by their names, one after the other. */
+/** A node of the trie that caches record shapes by their sequence of field names. */
 interface Branch {
   shape: Shape | undefined;
   readonly next: Map<string, Branch>;
 }
 
-/** Limit on cached branches and field names. The cache is reset at the limit, since names can be data. */
+/**
+ * Limit on cached trie nodes and field names. The cache is reset at the limit, since field names
+ * can be data.
+ */
 const keptMax = 100_000;
 const root: Branch = { shape: undefined, next: new Map() };
 let kept = 0;
@@ -61,7 +64,7 @@ function newShape(names: readonly string[]): Shape {
   return { names, domain, places: keys.map((key) => domain.at(key)) };
 }
 
-/** It is the last one of its domain from here on. */
+/** Returns the shape for these field names, and remembers it as its domain's most recent shape. */
 function shapeOf(names: readonly string[]): Shape {
   const shape = (branchOf(names).shape ??= newShape(names));
   shape.domain.shape = shape;
@@ -71,20 +74,26 @@ function shapeOf(names: readonly string[]): Shape {
 type Fields = Readonly<Record<string, TlaValue>>;
 
 /**
- * Throws `ValueError` for what is no value: functions, cycles, fractions. `like` may be any value; `was` is what it was
- * read from just now, where that is known: what is the same object in both is not read again.
+ * Converts a value. Throws `ValueError` for anything that is not a TLA+ value, such as a function,
+ * a cycle or a fraction.
+ *
+ * `like` is a hint whose equal parts are reused, and may be any value. `was` is the input that
+ * `like` was just converted from, if known: parts that are the same object in both inputs are not
+ * converted again.
  */
 export function fromTla(value: TlaValue, like?: Value, was?: TlaValue): Value {
   return read(value, like, was, 0);
 }
 
-/** Short, so that V8 puts it into the loops that call it: most values have no parts. */
+/**
+ * Kept short so that V8 inlines it into the loops that call it, because most values are scalars.
+ */
 function read(value: TlaValue, like: Value | undefined, was: unknown, depth: number): Value {
   if (typeof value !== 'object') return simple(value, like);
   return was !== undefined && value === was ? like! : composite(value, like, was, depth + 1);
 }
 
-/** It has no parts and is what it was, as most of a state is. */
+/** Whether the value is a scalar that equals the hint, as most of a state does. */
 function isLeaf(value: TlaValue, like: Value): boolean {
   if (typeof value === 'string') return (like as Atom).text === value && !(like as Atom).isModel;
   if (typeof value === 'number') return typeof like === 'number' && like === value;
@@ -99,7 +108,10 @@ function simple(value: Exclude<TlaValue, object>, like: Value | undefined): Valu
   return noValue(typeof value === 'function' ? 'a function' : String(value));
 }
 
-/** Deeper values are rare, and looked for among those that hold them: else all beside a cycle is read a thousand times. */
+/**
+ * Deeper values are rare, and are checked against their ancestors for cycles. With only the depth
+ * limit, the siblings of a cycle would be converted a thousand times.
+ */
 const usualDepthMax = 12;
 const holders: object[] = [];
 
@@ -118,9 +130,9 @@ function composite(
 ): Value {
   if (value === null) return noValue('null');
   if (depth > usualDepthMax && isCyclic(value, depth))
-    return noValue('a value that holds itself, or is nested too deep');
+    return noValue('a value that contains itself, or is nested too deep');
   if (Array.isArray(value)) return sequence(value as readonly TlaValue[], like, was, depth);
-  // Far cheaper to ask than its prototype.
+  // Reading the constructor is much cheaper than reading the prototype.
   const { constructor } = value;
   if (constructor === Object) return record(value as Fields, like, was, depth);
   if (constructor === Set && (value as ReadonlySet<TlaValue>).size === 0) return emptySet;
@@ -158,13 +170,16 @@ function sequence(
   return values === undefined ? like! : tuple(values);
 }
 
-/** Of more a value is not looked for in another place than its own. */
+/** Larger collections are not searched linearly for a value that has moved. */
 const fewMax = 64;
 
 const placeIn = (values: readonly Value[], value: Value): number =>
   values.length > fewMax ? -1 : values.indexOf(value);
 
-/** The elements of sets in the order in which they were given: the next set will have most of them in it too. */
+/**
+ * The elements of each set in their input order, because the next version of the set will mostly
+ * have the same order.
+ */
 const orders = new WeakMap<SetValue, readonly Value[]>();
 
 function set(all: ReadonlySet<TlaValue>, like: Value | undefined, depth: number): Value {
@@ -187,7 +202,7 @@ function set(all: ReadonlySet<TlaValue>, like: Value | undefined, depth: number)
   if (isSame && known !== undefined) return known;
   const made = setOf([...given]);
   if (given.length > 1 && made.items.length === given.length) orders.set(made, given);
-  // In another order it may be what it was.
+  // The set may equal the hint although its elements came in another order.
   return known !== undefined && hashOf(known) === hashOf(made) && known.same(made) ? known : made;
 }
 
@@ -214,7 +229,10 @@ function map(all: ReadonlyMap<TlaValue, TlaValue>, like: Value | undefined, dept
   );
 }
 
-/** Mostly its fields are those of the last record over the domain of `like`, in their order. */
+/**
+ * Converts a record. The fast path assumes that it has the same fields, in the same order, as the
+ * most recent record over the hint's domain.
+ */
 function record(fields: Fields, like: Value | undefined, was: unknown, depth: number): Value {
   if (!(like instanceof Fcn) || like.domain.shape === undefined)
     return anyRecord(fields, like, [], depth);
@@ -223,7 +241,7 @@ function record(fields: Fields, like: Value | undefined, was: unknown, depth: nu
   let values: Value[] | undefined;
   let count = 0;
   let hasOthers = false;
-  // No other way to the fields of objects of many kinds is as fast.
+  // `for…in` is the fastest way to read the fields of objects of many different shapes.
   for (const name in fields) {
     hasOthers = count === names.length || names[count] !== name;
     if (hasOthers) break;
@@ -242,7 +260,10 @@ function record(fields: Fields, like: Value | undefined, was: unknown, depth: nu
 const picked = (values: readonly Value[], places: readonly number[]): readonly Value[] =>
   places.map((at) => values[at]!);
 
-/** `first`: the values of its first fields. Read again, those of records within records would take twice as long each. */
+/**
+ * The slow path for records of any shape. `first` has the values of the leading fields that are
+ * already converted; converting them again would double the time at each level of nesting.
+ */
 function anyRecord(
   fields: Fields,
   like: Value | undefined,
@@ -270,5 +291,5 @@ const fieldOf = (was: unknown, name: string): unknown =>
 function noValue(what: string): never {
   const next =
     'Use booleans, integers of 32 bits, strings, arrays, objects, Map, Set, modelValue().';
-  throw new ValueError('not-a-value', `${what} is no value of TLA+`, next);
+  throw new ValueError('not-a-value', `${what} is not a TLA+ value`, next);
 }

@@ -1,4 +1,4 @@
-// The values that a compiled spec refers to, and their form as JSON.
+// Converts the literal values that a compiled spec refers to, to and from a JSON-compatible form.
 
 import { fromPairs } from './value/functions.ts';
 import { elements } from './value/sets.ts';

@@ -1,5 +1,5 @@
-// Loads a model's program, which is compiled once for each content of its spec and cfg. The cache key
-// covers everything that the program depends on, including this toolkit.
+// Loads a model's program from the cache, or compiles it. The cache key covers everything that the
+// program depends on: the spec, the cfg and this toolkit.
 
 import { setImmediate } from 'node:timers/promises';
 import { deserialize, serialize } from 'node:v8';
@@ -17,6 +17,7 @@ import { MetOrder, type OrderRules } from './value/tlcOrder.ts';
 export interface ModelSource extends SpecSource {
   /** The cfg's text. */
   readonly cfgText: string;
+  /** Also compiles the functions that find which action, if any, allows a given step. */
   readonly isOracle?: boolean;
   /** For `readProgram` only: gives the spec access to files and to the search. */
   readonly host?: ProgramHost;
@@ -31,14 +32,16 @@ export interface ModelSource extends SpecSource {
 }
 
 interface Kept {
+  /** The serialized `CompiledSpec`. */
   readonly written: Uint8Array;
-  /** Deflated: hardly ever asked for. */
+  /** The variant that tracks source positions. It is compressed, because it is rarely needed. */
   readonly noting: Uint8Array;
   readonly rules: OrderRules;
+  /** V8's code cache. */
   readonly compiled: Uint8Array;
 }
 
-/** Throws `UnsupportedError` for what the engine does not know. */
+/** Throws `UnsupportedError` for constructs that the engine does not implement. */
 export async function loadProgram(o: ModelSource): Promise<Program> {
   const content = await contentKey(o);
   const engine = [hashRooms('engine', 'sources'), process.version, process.arch];
@@ -55,7 +58,10 @@ export async function loadProgram(o: ModelSource): Promise<Program> {
   return read.program;
 }
 
-/** Lets the caller run first, so that V8's code cache covers what it ran. */
+/**
+ * Caches the program. It lets the caller run first, so that V8's code cache covers the functions
+ * that were run.
+ */
 async function keep(
   cache: Cache,
   key: string,

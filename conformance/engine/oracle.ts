@@ -1,5 +1,6 @@
-// Finds the action that leads from one given state to another, or the nearest one that does not. It
-// allows exactly the steps that TLC would take, regardless of the model's constraints.
+// Finds the action that leads from one given state to another or, if there is none, the action that
+// comes closest. It allows exactly the steps that TLC would take, regardless of the model's
+// constraints.
 
 import type { Span } from '../spec/syntax.ts';
 import type { Allowed, Program, Reason } from './program.ts';
@@ -8,16 +9,16 @@ import { textOf } from './tlaValues.ts';
 import type { Value } from './value/value.ts';
 
 export interface Refusal {
-  /** The nearest action. */
+  /** The action that comes closest to allowing the step. */
   readonly action: string;
   readonly args: readonly Value[];
-  /** Its first conjunct that is false. */
+  /** The location of its first false conjunct. */
   readonly at: Span;
 }
 
 export interface Called {
   readonly action?: string | undefined;
-  /** As TLA+ text, where they are known. */
+  /** The arguments as TLA+ text, if they are known. */
   readonly args?: readonly string[] | undefined;
 }
 
@@ -32,8 +33,8 @@ export const isOf = (reason: Reason, { action, args }: Called): boolean =>
   (args === undefined || reason.args.map(textOf).join() === args.join());
 
 /**
- * The action with the fewest false conjuncts, and among those the one that fails first: guards precede
- * effects, and an action whose effects all hold is more likely the intended one.
+ * Returns the action with the fewest false conjuncts, and among those the one that fails first:
+ * guards precede effects, and an action whose effects all hold is more likely the intended one.
  */
 export function nearestReason(reasons: readonly Reason[]): Reason | undefined {
   const firstFalse = ({ conjuncts, held }: Reason): number =>
@@ -50,12 +51,15 @@ export class Oracle {
     this.#program = program;
   }
 
-  /** Undefined: no action allows the step. States are values in the order of the program's variables. */
+  /**
+   * Returns the action that allows the step, or undefined. A state lists its values in the order of
+   * the program's variables.
+   */
   allows(before: readonly Value[], after: readonly Value[]): Allowed | undefined {
     return this.#program.judge(before, after);
   }
 
-  /** For a step that no action allows. */
+  /** Explains why no action allows the step. */
   against(before: readonly Value[], after: readonly Value[]): Refusal {
     const nearest = nearestReason(this.#reasons(before, after));
     // Every quantifier of Next had an empty set, or the evaluation ran out of time.
@@ -64,7 +68,10 @@ export class Oracle {
     return { action, args, at: falseIn(nearest)[0] ?? conjuncts[0]! };
   }
 
-  /** These evaluate conjuncts behind a false one, which may never end. The step is refused either way. */
+  /**
+   * Computing reasons evaluates conjuncts after a false one, which may not terminate. The step is
+   * rejected either way.
+   */
   #reasons(before: readonly Value[], after: readonly Value[]): readonly Reason[] {
     try {
       return this.#program.reasons(before, after);

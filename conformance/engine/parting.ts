@@ -1,5 +1,7 @@
-// Where the engine parts from TLC: TLC's counterexample or graph is gone through as the engine's own search would, up to
-// the first thing of which it says something else. Invariants: where the two agree nothing is found.
+// Finds where the engine diverges from TLC. It walks TLC's counterexample or graph as the engine's
+// own search would, up to the first point at which the two disagree.
+//
+// Invariant: no divergence is reported if the two agree.
 
 import type { StateGraph } from '../graph/graph.ts';
 import type { Span } from '../spec/syntax.ts';
@@ -12,11 +14,11 @@ import { ValueIds } from './valueIds.ts';
 type Property = Program['invariants'][number];
 
 export interface Parting {
-  /** Undefined: the initial predicate. */
+  /** The location of the diverging expression. Undefined means the initial predicate. */
   readonly at: Span | undefined;
-  /** What each of the two makes of it. */
+  /** Describes what the engine and TLC each conclude. */
   readonly how: string;
-  /** In which state, or in a step between which two. */
+  /** The state in which they diverge, or the two states of the step. */
   readonly states: readonly State[];
 }
 
@@ -26,10 +28,10 @@ export interface Counterexample {
   readonly trace: readonly (Called & { readonly state: Readonly<Record<string, string>> })[];
 }
 
-/** A state that the engine finds. */
+/** An initial state or successor that the engine finds. */
 interface Found {
   readonly state: State;
-  /** The first constraint that is false there, and the first property. */
+  /** The first constraint and the first property that are false in this state. */
   readonly cut: Property | undefined;
   readonly broken: Property | undefined;
 }
@@ -40,7 +42,10 @@ const firstFalse = (...claims: readonly (readonly Property[])[]): Property | und
 const between = (now: State | undefined, next: State): readonly State[] =>
   now === undefined ? [next] : [now, next];
 
-/** Each method but `idOf` and `from` is one way to part. `now` is undefined before the initial states. */
+/**
+ * Computes the engine's successors, and describes each kind of divergence from TLC. `now` is
+ * undefined for the initial states.
+ */
 class Comparison {
   readonly #program: Program;
   readonly #states: StateTable;
@@ -82,7 +87,7 @@ class Comparison {
     const reason = nearestReason(own.length > 0 ? own : all);
     const at = reason && (falseIn(reason)[0] ?? reason.span);
     const name = reason === undefined ? 'Next' : calledText(reason);
-    const how = `TLC takes this step, the engine refuses it as one of ${name}`;
+    const how = `TLC takes this step, the engine rejects it as a step of ${name}`;
     return { at: at ?? this.#program.behaviour.next, how, states };
   }
 
@@ -109,14 +114,18 @@ class Comparison {
 
   trueAlone(property: Counterexample['property'], states: readonly State[]): Parting | undefined {
     const { invariants, beginnings, steps } = this.#program;
-    // TLC names a refinement by the place of its action.
+    // TLC reports a violated refinement by location rather than by name, so fall back to the first
+    // action property.
     const claim = [...invariants, ...steps, ...beginnings].find(({ name }) => name === property);
     const { name, span } = claim ?? steps[0] ?? {};
     return span && { at: span, how: `TLC finds ${name} false, the engine does not`, states };
   }
 }
 
-/** Undefined: the engine too takes it for one, or it lacks variables, as under an ALIAS. */
+/**
+ * Compares the engine with TLC along TLC's counterexample. Returns undefined if the engine accepts
+ * it too, or if its states lack variables, as under an ALIAS.
+ */
 export function* partingAlong(
   program: Program,
   { kind, property, trace }: Counterexample,
@@ -129,7 +138,7 @@ export function* partingAlong(
     const found = compared.from(now).get(compared.idOf(next));
     if (found === undefined) return compared.refused(now, next, step);
     const states = between(now, next);
-    // TLC asks properties also of a state beyond the constraints.
+    // TLC also checks properties in a state that violates the constraints.
     if (step === trace.at(-1) && (kind === 'invariant' || kind === 'action-property'))
       return found.broken === undefined ? compared.trueAlone(property, states) : undefined;
     const claim = found.broken ?? found.cut;
@@ -152,7 +161,7 @@ function partingAt(
   steps: readonly TlcStep[],
 ): Parting | undefined {
   const all = compared.from(now);
-  // A graph may lack steps that change nothing.
+  // TLC's graph may omit stuttering steps.
   const known = new Set(now === undefined ? [] : [compared.idOf(now)]);
   for (const step of steps) {
     const id = compared.idOf(step.state);
@@ -178,7 +187,10 @@ export function statesOf(
   return (node) => columns.map((column) => ids.value(states[node * variables.length + column]!));
 }
 
-/** Of a model in which TLC finds nothing wrong, and takes no states for one: nearest to an initial state first. */
+/**
+ * Compares the engine with TLC's graph, breadth first. TLC must have found no violation, and must
+ * not have merged states.
+ */
 export function* partingIn(
   program: Program,
   graph: StateGraph,
@@ -186,7 +198,7 @@ export function* partingIn(
   const { values, edgeOffset, edgeTarget, edgeLabel } = graph;
   const stateOf = statesOf(program, graph);
   const labels = graph.labels.map(({ action, args }): Called => {
-    // Where Next cannot be taken apart a graph has no arguments.
+    // The graph has no arguments if Next cannot be split into actions.
     const texts = args.map((arg) => values.format(values.intern(arg)));
     return { action, args: texts.length === 0 ? undefined : texts };
   });
@@ -194,7 +206,7 @@ export function* partingIn(
   const reached = new Set(graph.initial);
   const initial = Array.from(reached, (node) => ({ state: stateOf(node) }));
   let parting = partingAt(compared, undefined, initial);
-  // A set goes on to what is added meanwhile.
+  // A Set iterator also visits the elements that are added during iteration.
   for (const node of reached) {
     if (parting !== undefined) break;
     const steps: TlcStep[] = [];
@@ -208,7 +220,10 @@ export function* partingIn(
   return parting;
 }
 
-/** What is false at the end of the engine's own counterexample: a property, or Next for every step. */
+/**
+ * Describes the divergence at the end of the engine's own counterexample: a property that it finds
+ * false, or a deadlock.
+ */
 export function* partingAtEnd(
   program: Program,
   trace: readonly State[],

@@ -1,4 +1,5 @@
-// A spec under a cfg as a program: it finds initial states and successors, and evaluates properties.
+// A program is a spec and cfg compiled to JavaScript. It finds initial states and successors, and
+// evaluates properties. This file defines its interface, and starts one from its compiled form.
 
 import { deserialize, serialize } from 'node:v8';
 import { Script } from 'node:vm';
@@ -18,7 +19,10 @@ import type { Formula } from './temporal/tableau.ts';
 import { within } from './value/budget.ts';
 import type { Domain, Value, TlcOrder } from './value/value.ts';
 
-/** The kinds of properties, which also prefix the names of their compiled functions. */
+/**
+ * The kinds of properties, which also prefix the names of their compiled functions. `beginnings`
+ * are checked only in initial states, and `steps` are action properties.
+ */
 export type PropertyKind =
   | 'invariants'
   | 'beginnings'
@@ -29,7 +33,7 @@ export type PropertyKind =
   | 'postconditions';
 
 interface CompiledProperty {
-  /** As the cfg names it. */
+  /** The name by which the cfg refers to the property. */
   readonly name: string;
   /** A bit for each variable that it may read. If none of them changes, neither does its value. */
   readonly reads: number;
@@ -44,9 +48,9 @@ export interface Leaf {
   readonly conjuncts: readonly Span[];
 }
 
-/** What the cfg asks for beyond the compiled functions. */
+/** The parts of the cfg that the compiled functions do not cover. */
 export interface BehaviourInfo {
-  /** Features that no search supports. */
+  /** Descriptions of the cfg's features that no search supports. */
   readonly beyond: readonly string[];
   /** The names of the temporal properties. */
   readonly temporal: readonly string[];
@@ -62,23 +66,28 @@ export interface BehaviourInfo {
 export interface CompiledCode {
   /** The body of a JavaScript function. */
   readonly text: string;
-  /** What the text calls k0, k1 and so on, and d0, d1. */
+  /** The values that the code refers to as k0, k1, …. `objects` are the domains d0, d1, …. */
   readonly literals: readonly Value[];
   readonly objects: readonly Domain[];
 }
 
-/** A program as plain data, which can be cached and started again without the spec or the compiler. */
+/**
+ * A program as plain data, which can be cached and started again without the spec or the compiler.
+ */
 export interface CompiledSpec extends CompiledCode {
   readonly variables: readonly string[];
   readonly behaviour: BehaviourInfo;
+  /** The properties, by kind. */
   readonly claims: Readonly<Record<PropertyKind, readonly CompiledProperty[]>>;
+  /** The disjuncts of Next that `judge` tries, by number. */
   readonly allowing: readonly Leaf[];
+  /** The disjuncts of Next that `reasons` reports on, by number. */
   readonly refusing: readonly Leaf[];
-  /** The positions that a tracking program reports, by number. */
+  /** The source positions that the position-tracking variant reports, by number. */
   readonly places: readonly Span[];
   /** The guards that the program reports, by number. */
   readonly guards: readonly Span[];
-  /** By action: whether it is known never to change the state. */
+  /** For each action, whether it is known never to change the state. */
   readonly readOnly: readonly boolean[];
 }
 
@@ -128,7 +137,9 @@ export interface Program {
   init(found: () => void, known?: PartialState): void;
   /** Calls `found` for each successor of `now`. It may evaluate properties, but not `judge`. */
   step(now: State, found: () => void): void;
-  /** The same for one of the program's actions, by index, with a filter for each argument. */
+  /**
+   * Like `step`, but for one of the program's actions, by index, with a filter for each argument.
+   */
   act(action: number, now: State, filters: readonly ArgumentFilter[], found: () => void): void;
   /** Runs an action of a program with probes, for the steps that lead to the `known` values. */
   probe(
@@ -145,16 +156,21 @@ export interface Program {
    * that it returns. `isBranch` marks the condition of an IF, a CASE or an implication.
    */
   watchGuards(evaluated: (guard: number, holds: boolean, isBranch: boolean) => boolean): void;
-  /** The action that leads from one state to the other, or undefined; with `only`, no other action counts. */
+  /**
+   * Returns the action that leads from one state to the other, or undefined. With `only`, no other
+   * action counts.
+   */
   judge(now: readonly Value[], next: readonly Value[], only?: string): Allowed | undefined;
-  /** Sets the two states on which claims are evaluated, outside a search. */
+  /** Sets the two states on which properties are evaluated, outside a search. */
   setStep(now: readonly Value[], next: readonly Value[]): void;
-  /** The actions that `judge` knows. */
+  /** The names of the actions that `judge` can return. */
   readonly judged: ReadonlySet<string>;
-  /** How far each action gets towards a given step. */
+  /** Explains a rejected step: for each action, which of its conjuncts hold. */
   reasons(now: readonly Value[], next: readonly Value[]): readonly Reason[];
+  /** The state that was just found. The array is reused. */
   readonly next: Value[];
   readonly invariants: readonly Test[];
+  /** Properties that are checked only in initial states. */
   readonly beginnings: readonly Test[];
   readonly steps: readonly Test[];
   readonly constraints: readonly Test[];
@@ -164,12 +180,12 @@ export interface Program {
   readonly postconditions: readonly Test[];
   /** Only with a host. The properties are those that `behaviour.temporal` names. */
   temporal(): TemporalFormulas;
-  /** Evaluated in `next`, if the cfg has one. */
+  /** Evaluates the cfg's VIEW, if it has one, in the state `next`. */
   readonly view: (() => Value) | undefined;
   readonly symmetry: (() => Value) | undefined;
-  /** A slower variant of this program that tracks its position. */
+  /** Returns a slower variant of this program that tracks the source position during evaluation. */
   noting(): Program;
-  /** Where a tracking program failed. */
+  /** Returns the source position at which the position-tracking variant failed. */
   place(): Span | undefined;
   /** V8's code cache for the program so far. */
   compiled(): Buffer;
@@ -192,7 +208,7 @@ export interface StartOptions {
 type Made = Readonly<Record<string, (...args: unknown[]) => unknown>>;
 type Make = (...given: readonly unknown[]) => Made;
 
-/** Adds the action to an evaluation error or an exceeded limit. */
+/** Adds the action's name and location to an evaluation error or an exceeded limit. */
 function placed(error: unknown, leaf: Leaf | undefined): unknown {
   if (leaf === undefined) return error;
   const place = `${leaf.action} (${leaf.span.module}.tla:${leaf.span.line})`;
@@ -231,7 +247,10 @@ function judges(
   };
 }
 
-/** The functions of a text, by name; `next` is where they leave the states that they find. */
+/**
+ * Runs compiled code, and returns its functions by name. They store the states that they find in
+ * `next`.
+ */
 export function started(
   { text: body, literals, objects }: CompiledCode,
   { order, host, compiled, next = [] }: Omit<StartOptions, 'noting'> & { readonly next?: Value[] },
@@ -311,7 +330,10 @@ export function* falseAssumption({ assumptions }: Program): Generator<void, Span
   return undefined;
 }
 
-/** An evaluation that never ends is located where it is after this time. */
+/**
+ * A non-terminating evaluation is repeated for this long, and reported at the position that it has
+ * reached by then.
+ */
 const againMs = 300;
 const briefly = (work: () => void): void =>
   within({ until: performance.now() + againMs, heapMax: Infinity }, work);
@@ -319,7 +341,10 @@ const briefly = (work: () => void): void =>
 /** Must be repeatable, because `locateError` runs it again on another program. */
 export type Evaluation<T = unknown> = (program: Program) => T;
 
-/** Repeats a failed evaluation with the tracking program, so that a search pays nothing until it fails. */
+/**
+ * Repeats a failed evaluation with the position-tracking variant, so that a search pays nothing for
+ * tracking until it fails.
+ */
 export function locateError(
   error: Error,
   program: Program,
@@ -348,11 +373,14 @@ export function withPlace(error: unknown, program: Program, evaluate: Evaluation
     return new (Kind ?? EvaluationError)(locateError(error, program, evaluate).message, o);
   }
   if (!(error instanceof RangeError)) return error;
-  // More than an array or a map can hold.
-  return new LimitReached(`the search has no more room: ${error.message}`, o);
+  // An array or a map has exceeded its maximum size.
+  return new LimitReached(`the search exceeded a size limit: ${error.message}`, o);
 }
 
-/** All that a search may evaluate when it expands `now`, or finds the initial states if that is empty. */
+/**
+ * Returns an evaluation of everything that a search may evaluate when it expands `now`, or when it
+ * finds the initial states if `now` is empty.
+ */
 export function expansionOf(now: State): Evaluation {
   const isFirst = now.length === 0;
   return (program) => {

@@ -1,5 +1,6 @@
 // Compiles a model's program from its spec, with strings in the order in which TLC would see them.
-// Whatever needs SANY's tree or the compiler is loaded with this file, since a cached program needs neither.
+// Everything that needs SANY's syntax tree or the compiler is imported through this file, because a
+// cached program needs neither.
 
 import { parseCfg } from '../spec/cfg.ts';
 import type { Definition, SpecSyntax } from '../spec/syntax.ts';
@@ -33,7 +34,10 @@ export async function readConstants(
   return () => new Map(constants.map((name, i) => [name, made[`constant${i}`]!() as Value]));
 }
 
-/** Returns whether every PROPERTY of the cfg holds of a lasso. Throws `UnsupportedError` and `EvaluationError` where it cannot tell. */
+/**
+ * Returns a function that tests whether every PROPERTY of the cfg holds on a lasso. Throws
+ * `UnsupportedError` or `EvaluationError` if it cannot decide.
+ */
 export async function readProperties(
   o: ModelSource,
   syntax: SpecSyntax,
@@ -46,7 +50,10 @@ export async function readProperties(
   };
 }
 
-/** TLC takes an AXIOM for granted, and SANY exports it like an ASSUME: the text tells them apart. */
+/**
+ * Returns the assumptions that TLC checks, which excludes AXIOMs. SANY exports both alike, so the
+ * source text is used to tell them apart.
+ */
 export function assumedIn(
   syntax: SpecSyntax,
   texts: ModuleTexts,
@@ -55,26 +62,29 @@ export function assumedIn(
   return syntax.assumptions.filter(({ span }) => {
     const text = texts(span.module) ?? '';
     if (!text.includes('AXIOM')) return true;
-    // The places of a variant are not those of its text.
+    // The positions in a modified spec do not match its source text.
     if (isVariant) throw new UnsupportedError(`a changed spec with an AXIOM in ${span.module}`);
     return text.split('\n')[span.line - 1]?.startsWith('AXIOM', span.column - 1) !== true;
   });
 }
 
-/** A program with the data that it was started from. */
+/** A program together with the compiled data that it was started from. */
 export interface ReadProgram {
   readonly program: Program;
   /** The actions that `program` has. */
   readonly actions: readonly Action[];
   readonly written: CompiledSpec;
-  /** The variant that tracks its position. */
+  /** Compiles the variant that tracks source positions. */
   readonly noting: () => CompiledSpec;
   readonly rules: OrderRules;
   /** Compiles further actions of the same model, without its properties. */
   readonly withActions: (o: Pick<WriteOptions, 'actions' | 'probes'>) => Program;
 }
 
-/** Throws `UnsupportedError` for what the engine does not know. `instead` makes it the spec that `o` names. */
+/**
+ * Compiles and starts a program. Throws `UnsupportedError` for constructs that the engine does not
+ * implement. The last argument replaces definitions of the spec, as in a mutant.
+ */
 export async function readProgram(
   o: ModelSource,
   syntax: SpecSyntax,

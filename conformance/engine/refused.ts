@@ -11,7 +11,7 @@ export class UnsupportedError extends Error {
     readonly span?: Span,
   ) {
     const place = span === undefined || span.line === 0 ? '' : ` (${span.module}.tla:${span.line})`;
-    super(`the engine does not know ${what}${place}`);
+    super(`the engine does not support ${what}${place}`);
   }
 }
 
@@ -33,7 +33,7 @@ export class AssertFailed extends EvaluationError {}
 /** The expression may be defined, but the engine cannot compute it. */
 export class NotComputable extends EvaluationError {}
 
-/** A search that would take more time or memory than it was given. */
+/** A search exceeded its time or memory limit. */
 export class LimitReached extends Error {
   override readonly name = 'LimitReached';
 }

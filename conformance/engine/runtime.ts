@@ -1,4 +1,5 @@
-// What compiled specs call. It imports no Node module, so that they also run in a browser.
+// The runtime library that compiled specs call. It imports no Node module, so that they also run in
+// a browser.
 
 import * as arithmetic from './value/arithmetic.ts';
 import * as bags from './value/bags.ts';
@@ -22,6 +23,8 @@ export const runtime: Readonly<Record<string, unknown>> = {
   Recent,
 };
 
-/** A function expression for a compiled spec. `body` holds only numbers and generated names. */
+/**
+ * Wraps a compiled spec in a function expression. `body` contains only numbers and generated names.
+ */
 export const factoryText = (body: string): string =>
   `(function (runtime, literals, objects, next, tlcOrder, host) {\n${body}\n})`;

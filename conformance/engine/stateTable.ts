@@ -1,15 +1,21 @@
-// States, each once. Invariants: two are one if and only if all their values are equal: no fingerprint decides.
+// A hash set of states, each stored as a row of interned value IDs.
+//
+// Invariant: two states are the same if and only if all their values are equal. Unlike in TLC, a
+// fingerprint collision cannot merge them.
 
 import { mix } from './value/hash.ts';
 import { Composite, hashOf, type Value } from './value/value.ts';
 
-/** Values by number: equal ones have equal numbers. */
+/** Interns values: equal values get the same ID. */
 export class Numbered {
   readonly values: Value[] = [];
   readonly #plain = new Map<Value, number>();
   #slots = new Int32Array(1 << 12);
   #composites = 0;
-  /** Not the table itself: a value that all searches share would keep it, and all in it, alive. */
+  /**
+   * Marks the values whose cached ID belongs to this table. The table itself is not used as the
+   * mark, because a value that all searches share would then keep the table and its contents alive.
+   */
   readonly #mark = {};
 
   of(value: Value): number {
@@ -76,7 +82,7 @@ export class StateTable {
     return this.#size;
   }
 
-  /** The number of the state, and -1 less it where it was there already. */
+  /** Adds a state and returns its index. If it was already present, returns `-1 - index`. */
   add(values: readonly Value[]): number {
     const width = this.#width;
     if ((this.#size + 1) * width > this.#rows.length) this.#growRows();
@@ -98,7 +104,7 @@ export class StateTable {
     return this.#size - 1;
   }
 
-  /** The number of the state, which is added if it is new. */
+  /** Returns the index of the state, adding it if it is new. */
   numberOf(values: readonly Value[]): number {
     const number = this.add(values);
     return number < 0 ? -1 - number : number;

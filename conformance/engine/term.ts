@@ -1,5 +1,7 @@
-// A spec's expressions as the engine works on them: SANY's tree without its numbers, read operator by operator as they
-// are needed. Invariants: what is not known here is refused by name and place, never guessed.
+// The engine's representation of a spec's expressions. Terms are built from SANY's syntax tree,
+// with its numeric references resolved, one operator at a time as they are needed.
+//
+// Invariant: an unknown construct is rejected with its name and location, never guessed at.
 
 import { child, childText, type XmlElement } from '../spec/xml.ts';
 import { spanOf, type Definition, type Span, type SpecSyntax } from '../spec/syntax.ts';
@@ -8,13 +10,13 @@ import { UnsupportedError } from './refused.ts';
 export interface Parameter {
   readonly id: string;
   readonly name: string;
-  /** Above 0: it stands for an operator. */
+  /** Above 0 if the parameter is an operator. */
   readonly arity: number;
 }
 
 export interface Operator {
   readonly id: string;
-  /** `Lift!Open` of an INSTANCE. */
+  /** Qualified if the operator comes from an INSTANCE, as in `Lift!Open`. */
   readonly name: string;
   readonly module: string;
   readonly params: readonly Parameter[];
@@ -24,9 +26,9 @@ export interface Operator {
 
 export interface Binder {
   readonly params: readonly Parameter[];
-  /** `<<a, b>> \in S` rather than `a, b \in S`. */
+  /** True for `<<a, b>> \in S`, and false for `a, b \in S`. */
   readonly isTuple: boolean;
-  /** Undefined: unbounded. */
+  /** Undefined if the binder is unbounded. */
   readonly domain: Term | undefined;
 }
 
@@ -53,16 +55,19 @@ export type Term = Placed &
         readonly args: readonly Term[];
       }
     | { readonly kind: 'let'; readonly operators: readonly Operator[]; readonly body: Term }
-    /** The value that EXCEPT replaces. */
+    /** `@`, the value that EXCEPT replaces. */
     | { readonly kind: 'at' }
     /** An operator passed as an argument: always a LAMBDA. */
     | { readonly kind: 'operator'; readonly operator: Operator }
 
-    /** Under an INSTANCE its declarations are these. */
+    /**
+     * An expression under an INSTANCE. `given` maps the ID of each constant and variable to its
+     * substitute.
+     */
     | { readonly kind: 'instance'; readonly given: ReadonlyMap<string, Term>; readonly body: Term }
   );
 
-/** By id: definitions that others stand in for. */
+/** Maps the ID of a definition to the definition that replaces it. */
 export type Instead = ReadonlyMap<string, Definition>;
 
 export class TermReader {
@@ -74,7 +79,7 @@ export class TermReader {
     readonly instead: Instead = new Map(),
   ) {}
 
-  /** By name in the root module. */
+  /** Looks up an operator by its name in the root module. */
   named(name: string): Operator | undefined {
     const found = this.syntax.named(name);
     return found?.kind === 'operator' ? this.operator(found) : undefined;
@@ -85,7 +90,7 @@ export class TermReader {
     if (known !== undefined) return known;
     let body: Term | undefined;
     const { id, name } = definition;
-    // Whoever speaks of it goes on to, under its own name.
+    // A replaced definition keeps its own ID and name, so existing references to it remain valid.
     const said = this.instead.get(id) ?? definition;
     const { span } = said;
     const params = said.params.map((each) => this.#parameter(each));
@@ -108,7 +113,7 @@ export class TermReader {
     return operator;
   }
 
-  /** Of an operator that an INSTANCE brings: where its body stands. */
+  /** Returns the module that contains an operator's body, looking through any INSTANCEs. */
   #moduleOf({ body, span }: Definition): string {
     let inner = body;
     while (inner?.name === 'SubstInNode') inner = child(inner, 'body')?.children[0];
@@ -198,7 +203,7 @@ export class TermReader {
   /** A call of one part of an operator's body: see spec/requirements.ts. */
   #callWithBody({ children: [call, part] }: XmlElement, span: Span): Term {
     const whole = this.term(call!);
-    if (whole.kind !== 'call') throw new UnsupportedError('such a call', span);
+    if (whole.kind !== 'call') throw new UnsupportedError('this form of call', span);
     const operator = { ...whole.operator, id: `lambda ${++this.#lambdas}`, body: this.term(part!) };
     return { ...whole, operator, span };
   }

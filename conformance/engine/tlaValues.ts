@@ -1,4 +1,4 @@
-// The engine's values as those that the toolkit hands out, and as text.
+// Converts the engine's values to the toolkit's public `TlaValue`s, and to and from TLA+ text.
 
 import type { StateText } from '../value/stepText.ts';
 import { canonicalText, ValueTable } from '../value/table.ts';
@@ -19,12 +19,12 @@ export function toTla(value: Value): TlaValue {
   return isRecord ? (Object.fromEntries(pairs) as TlaValue) : new Map(pairs);
 }
 
-/** As the toolkit shows values everywhere. */
+/** Formats a value in the toolkit's canonical form. */
 export function textOf(value: Value): string {
   return canonicalText(toTla(value));
 }
 
-/** Of a cfg. */
+/** Parses a value as it is written in a cfg. */
 export function parseValue(text: string): Value {
   const table = new ValueTable();
   return fromTla(table.value(table.parse(text)));

@@ -1,5 +1,5 @@
-// Runs a long search in a thread that has other work too. It yields to the event loop now and then, and
-// ends when it is aborted or exceeds its limits.
+// Runs a long search without blocking its thread. The search yields to the event loop periodically,
+// and ends when it is aborted or exceeds its limits.
 
 import { setImmediate } from 'node:timers/promises';
 import { budgetOf, within, type Allowance } from './value/budget.ts';
