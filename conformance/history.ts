@@ -1,4 +1,7 @@
-/** The package entry bisim/history: client histories in, verdicts and their reasons out. */
+/**
+ * The package entry `bisim/history`, which checks client histories for consistency and explains the
+ * verdicts.
+ */
 export { historyOf, HistoryError } from './history/operation.ts';
 export type { HistoryEvent, Operation, ProcessName, Status } from './history/operation.ts';
 export { checkLinearizable, checkLinearizableAsync } from './history/linearizability.ts';

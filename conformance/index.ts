@@ -1,4 +1,4 @@
-/** The package entry: configs, bindings, and the parts of the main job as functions. */
+/** The main package entry: configuration, bindings, and the toolkit's checks as functions. */
 export { defineConfig } from './config.ts';
 export type { Config, ConfigInput } from './config.ts';
 export { verify } from './verify/verify.ts';
@@ -68,7 +68,7 @@ export { typesReportSchema } from './report/schemas/typesReport.ts';
 export { mutateBinding } from './mutate/mutateBinding.ts';
 export { mutateReportSchema } from './report/schemas/mutateReport.ts';
 export type { MutateReport } from './report/schemas/mutateReport.ts';
-/** Generated types take zod from here, so that they work wherever the toolkit is installed. */
+/** Generated types import zod from here, so that they work wherever the toolkit is installed. */
 export { z } from 'zod';
 export { readRecording } from './recording/readRecording.ts';
 export type { RecordedEvent } from './recording/recording.ts';

@@ -1,6 +1,6 @@
 /**
- * The package entry `bisim/recorder`: what a program needs to record its steps. It imports nothing
- * but Node's file system, so that production code may carry it.
+ * The package entry `bisim/recorder`, with which a program records its steps. It imports only
+ * Node's file system module, so that production code can include it.
  */
 export { change, Change } from './recording/change.ts';
 export { createRecorder } from './recording/recorder.ts';

@@ -1,6 +1,6 @@
 /**
- * The package entry bisim/vitest: a suite of tests from a binding, matchers for single expectations, and
- * the plugin for watch mode. Importing it registers the matchers.
+ * The package entry `bisim/vitest`: a test suite generated from a binding, matchers for single
+ * expectations, and the plugin for watch mode. Importing it registers the matchers.
  */
 import type { AnyBinding, AnyRunningBinding } from './binding/loadBinding.ts';
 import type { Model as HistoryModel } from './history/model.ts';

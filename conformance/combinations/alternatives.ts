@@ -1,6 +1,7 @@
 /**
- * The alternatives of a `combinations` entry as changes to its cfg. TLC silently ignores an assignment
- * to a name that the spec lacks, so every name is checked here: a misspelt one would vary nothing.
+ * Parses the alternatives of a `combinations` entry into changes to its cfg. Every name is
+ * validated here, because TLC silently ignores an assignment to a name that the spec lacks, so a
+ * misspelt one would vary nothing.
  */
 import { join } from 'node:path';
 import type { DeclaredCombinations } from '../model/declaredCombinations.ts';
@@ -30,11 +31,14 @@ function listsOf(namesOf: (key: string, list: keyof Lists) => readonly string[])
   return Object.fromEntries(entries) as Lists;
 }
 
-/** Its lists are added to those of the cfg. */
+/** One choice within a dimension. Its lists are appended to those of the cfg. */
 export interface Alternative extends Lists {
   /** Such as `Lease = 1`, `Cut <- Bridge` or `crashes: one`. */
   readonly label: string;
-  /** Has every constant of its dimension. Undefined: the cfg does not assign it. */
+  /**
+   * Has an entry for every constant of the dimension. Undefined means that the cfg leaves it
+   * unassigned.
+   */
   readonly constants: ReadonlyMap<string, CfgConstant | undefined>;
 }
 
@@ -171,7 +175,10 @@ export function readVariation(entry: DeclaredCombinations, base: Cfg): Variation
   };
 }
 
-/** Undefined for a model value, which can be compared with anything, and for a definition. */
+/**
+ * Describes the type of a value. Returns undefined for a model value, which can be compared with
+ * anything, and for a substitution.
+ */
 function typeOf({ kind, value }: CfgConstant): string | undefined {
   if (kind === '<-') return undefined;
   if (/^-?\d+$/.test(value)) return 'an integer';
@@ -206,7 +213,7 @@ function constantProblem(
   );
 }
 
-/** Throws a `UsageError` for a name or type that does not fit the spec. */
+/** Throws a `UsageError` for a name or type that does not match the spec. */
 export function checkAgainstSpec(
   entry: DeclaredCombinations,
   { base, dimensions }: Variation,

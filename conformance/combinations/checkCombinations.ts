@@ -1,6 +1,7 @@
 /**
- * Checks one `combinations` entry: finds the pairs and triples that no listed model combines, and
- * searches their narrowest models until the budget ends or one fails.
+ * Checks one `combinations` entry. It finds the pairs and triples of alternatives that no listed
+ * model combines, and searches the narrowest model for each until the budget is spent or a model
+ * fails.
  */
 import type { DeclaredCombinations } from '../model/declaredCombinations.ts';
 import type { Model } from '../model/project.ts';
@@ -57,7 +58,7 @@ export interface CombinationsResult {
 
 const triplesMax = 100_000;
 
-/** The spec of an entry, with a cache for what is computed from it. */
+/** The spec of an entry, with a cache of the results that are computed from it. */
 class CachedSpec {
   isAllCached = true;
   readonly #source: SearchContext['source'];
@@ -80,7 +81,10 @@ class CachedSpec {
     this.#cache = isRepeatable ? new Cache({ folder: context.cache, warn: tools.warn }) : undefined;
   }
 
-  /** `inputs` are all that the result depends on, apart from the spec and the toolkit. */
+  /**
+   * Memoizes `work`. `inputs` must cover everything that the result depends on, apart from the spec
+   * and the toolkit.
+   */
   async compute<T>(
     inputs: unknown,
     work: (o: SearchContext) => Promise<T>,
@@ -104,7 +108,7 @@ class CachedSpec {
   }
 }
 
-/** A limit of time or memory may not recur, and the next run should try again. */
+/** A search that hit a time or memory limit is not cached, because the next run may get further. */
 const isRepeatable = ({ status, isAtLimit }: SearchResult): boolean =>
   isAtLimit || status === 'complete' || status === 'invalid' || status === 'violation';
 
@@ -181,7 +185,8 @@ async function plan(
     coverageOf(variation, matches, length),
   ) as [Coverage, Coverage, Coverage];
   if (singles.total === 0) throw badEntry(entry, 'exclude leaves no model');
-  // An uncovered pair is part of some uncovered triple, unless there are too few dimensions.
+  // Every uncovered pair is part of some uncovered triple, so covering the triples suffices unless
+  // there are fewer than three dimensions.
   const { uncovered } = [singles, pairs][sizes.length - 1] ?? triples;
   return { pairs, triples, assignments: coveringModels(variation, uncovered) };
 }
@@ -227,14 +232,18 @@ function tupleCoverage(
   };
 }
 
-/** An alternative that no model can have is a mistake, and it would otherwise pass as "ok". */
+/**
+ * Reports alternatives whose generated models are all invalid. That is a mistake in the entry,
+ * which would otherwise pass as "ok".
+ */
 function neverValid(variation: Variation, searched: readonly Searched[]): string[] {
   const failing = [...tuplesOf(variation.sizes, 1)].flatMap((tuple) => {
     const models = searched.filter(({ assignment }) => hasTuple(assignment, tuple));
     if (models.length === 0 || models.some(({ result }) => result?.status !== 'invalid')) return [];
     return [{ tuple, count: models.length, reason: models[0]!.result?.reason }];
   });
-  // A bad alternative spoils its models for the other alternatives in them, which are not to blame.
+  // A bad alternative also invalidates the models of the alternatives that it is combined with, so
+  // blame only those with the most invalid models.
   const most = Math.max(...failing.map(({ count }) => count));
   return failing
     .filter(({ count }) => count === most)

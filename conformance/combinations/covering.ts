@@ -1,7 +1,8 @@
 /**
- * Combinatorial coverage: which pairs and triples of alternatives no listed model combines, and the
- * narrowest model that combines each. A covering array would need fewer models, but it packs many
- * alternatives into each, and a breadth-first search of such a model stays shallow.
+ * Computes combinatorial coverage: the pairs and triples of alternatives that no listed model
+ * combines, and the narrowest model that combines each. A covering array would need fewer models,
+ * but it packs many alternatives into each, and a breadth-first search of such a model stays
+ * shallow.
  *
  * Dimensions and alternatives are indexes here. Alternative 0 is the narrowest.
  */
@@ -9,11 +10,11 @@
 export type Choice = readonly [dimension: number, alternative: number];
 /** Choices in different dimensions, in the order of the dimensions. */
 export type Tuple = readonly Choice[];
-/** The alternative of each dimension. */
+/** The chosen alternative of each dimension. */
 export type Assignment = readonly number[];
 /** Excludes every assignment that has one of the given alternatives in each of the given dimensions. */
 export type Exclusion = ReadonlyMap<number, readonly number[]>;
-/** For each dimension, the alternatives that a listed model has: usually one, or none. */
+/** For each dimension, the alternatives that a listed model matches: usually one or none. */
 export type Matches = readonly (readonly number[])[];
 
 export interface Space {
@@ -49,14 +50,14 @@ export function tupleCount(sizes: readonly number[], length: number): number {
 }
 
 /**
- * The assignment that has the tuple, and the narrowest alternative in every other dimension as far as
- * the exclusions allow. Undefined if they exclude the tuple altogether.
+ * Returns the assignment that contains the tuple and has the narrowest allowed alternative in every
+ * other dimension. Returns undefined if the exclusions rule out the tuple.
  */
 export function narrowestWith({ sizes, exclusions }: Space, tuple: Tuple): Assignment | undefined {
   const chosen = new Map(tuple);
   const isHit = (exclusion: Exclusion, unset: number): boolean =>
     [...exclusion].every(([dimension, listed]) => listed.includes(chosen.get(dimension) ?? unset));
-  // Backtracking that branches only on the dimensions of an exclusion that is in the way.
+  // Backtracking search that branches only on the dimensions of a violated exclusion.
   const complete = (): boolean => {
     if (exclusions.some((exclusion) => isHit(exclusion, -1))) return false;
     const conflict = exclusions.find((exclusion) => isHit(exclusion, 0));

@@ -1,6 +1,7 @@
 /**
- * Which alternatives the listed models of a project already have. Where in doubt the answer is "not
- * this one": that costs a search, whereas the opposite mistake would leave a combination unchecked.
+ * Determines which alternatives the models in models.json already cover. An uncertain case counts
+ * as not covered: that only costs a search, whereas the opposite mistake would leave a combination
+ * unchecked.
  */
 import { readConstants } from '../engine/readProgram.ts';
 import { isStackOverflow, isForTlc } from '../engine/refused.ts';
@@ -36,8 +37,9 @@ const checksAll = (cfg: Checks, wanted: Checks): boolean =>
   );
 
 /**
- * The models that search all states of the module, and check all that the entry's cfg checks. A
- * constraint that the entry does not name may hide the very behaviours that it is looking for.
+ * Returns the models that search all states of the module and check everything that the entry's cfg
+ * checks. A model with a constraint that the entry does not name is excluded, because the
+ * constraint may hide the relevant behaviours.
  */
 export function comparableModels(
   models: readonly Model[],
@@ -62,7 +64,10 @@ export function comparableModels(
 const isUnevaluable = (error: unknown): boolean =>
   isForTlc(error) || isStackOverflow(error) || error instanceof ValueError;
 
-/** The values of constant definitions under a cfg, as text. Empty if one cannot be evaluated. */
+/**
+ * Evaluates constant definitions under a cfg, as text. The result is empty if any of them cannot be
+ * evaluated.
+ */
 async function valuesUnder(
   cfg: Cfg,
   names: readonly string[],
@@ -84,7 +89,10 @@ async function valuesUnder(
   }
 }
 
-/** Settings are compared by value, so that `Crashable <- Nobody` matches `Crashable = {}`. */
+/**
+ * Returns the alternatives that a cfg matches. Settings are compared by value, so that `Crashable
+ * <- Nobody` matches `Crashable = {}`.
+ */
 export async function matchesOf(
   cfg: Cfg,
   { dimensions }: Variation,

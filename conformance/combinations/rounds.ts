@@ -1,16 +1,17 @@
 /**
- * Divides one budget of states among many models, whose sizes are unknown beforehand. Each round
+ * Divides one budget of states among many models whose sizes are unknown in advance. Each round
  * searches the unfinished models again with four times the limit, so repeated work adds at most a
- * third, and no large model delays a small one. Within a round, the model that got deepest comes
- * first: it is the narrowest by measurement. Budgets count states, so a run is repeatable.
+ * third, and a large model never delays a small one. Within a round, the model that got deepest
+ * goes first, because it has proved to be the narrowest. Budgets count states rather than time, so
+ * a run is repeatable.
  */
 
 export interface Attempt {
   readonly distinct: number;
   readonly depth: number;
-  /** A search with a higher limit would get further. */
+  /** The search stopped at its state limit, so a higher limit would get further. */
   readonly isAtLimit: boolean;
-  /** No further model should be searched. */
+  /** The model failed, so no further model should be searched. */
   readonly isFailure: boolean;
 }
 
@@ -19,7 +20,9 @@ const growth = 4;
 /** Compiling a model takes about as long as finding this many states. */
 const compileCost = 1_000;
 
-/** Returns the last attempt at each model, which is undefined where the budget did not reach. */
+/**
+ * Returns the last attempt for each model, or undefined for a model that the budget did not reach.
+ */
 export async function searchInRounds<T extends Attempt>(
   count: number,
   budget: number,

@@ -1,5 +1,5 @@
 /**
- * Searches one generated model with the engine, up to a number of states. The engine alone never
+ * Searches one generated model with the engine, up to a limit on states. The engine alone never
  * decides a failure: TLC must accept its counterexample, or find a failure in the same model.
  */
 import { mkdtemp, writeFile } from 'node:fs/promises';
@@ -29,7 +29,7 @@ import type { Attempt } from './rounds.ts';
 export interface SearchContext extends Limits {
   readonly source: SpecSource & { readonly libraryPaths: readonly string[] };
   readonly syntax: SpecSyntax;
-  /** A folder that the caller removes. */
+  /** A temporary directory, which the caller removes. */
   readonly temporary: string;
 }
 
@@ -57,7 +57,7 @@ export async function searchModel(
     isFailure: ['violation', 'error', 'unknown'].includes(outcome.status),
   });
   try {
-    // Not `loadProgram`, which would fill the cache with hundreds of programs that run once.
+    // Avoid `loadProgram`, which would fill the cache with hundreds of programs that run only once.
     const { program } = await readProgram({ ...o.source, cfgText: formatCfg(cfg) }, o.syntax);
     reached.unchecked = [...new Set(program.behaviour.temporal)];
     const span = await runYielding(falseAssumption(program), o);
@@ -67,7 +67,8 @@ export async function searchModel(
         reason: `violates the ASSUME at ${span.module}.tla:${span.line}`,
       });
     const onProgress = (distinct: number, depth: number): void => {
-      // A deadlock shows only when a state is expanded, which is one level behind.
+      // A deadlock is detected only when a state is expanded, so the checked depth is one level
+      // less.
       Object.assign(reached, { distinct, depth: checkDeadlock ? depth - 1 : depth });
       if (distinct >= limit) throw new StateLimitReached();
     };
@@ -106,7 +107,10 @@ function parameterNames({ trace = [] }: Found, syntax: SpecSyntax): Record<strin
   return Object.fromEntries(actions.map((action) => [action.name, syntax.parameters(action)]));
 }
 
-/** For failures that a trace cannot show, such as deadlocks. TLC's search stops at the same depth. */
+/**
+ * Has TLC search the model, for failures that a trace cannot confirm, such as deadlocks. If the
+ * failure is real, TLC's search stops at the same depth.
+ */
 async function decideWithTlc(cfg: Cfg, finding: string, o: SearchContext): Promise<Outcome> {
   const { source, timeoutMs, memoryMb, signal } = o;
   const { module, libraryPaths, jar } = source;

@@ -1,5 +1,6 @@
-// Measures what the runs of one binding reach of its spec: a replay, or traces. Traces are matched on
-// the state graph. Recordings are validated first, which also finds the order of their events.
+// Measures how much of a spec one binding's runs cover, from a replay or from trace files. Traces
+// are matched against the state graph. Recordings are validated first, which also determines the
+// order of their events.
 
 import { closeSync, openSync, readSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -26,7 +27,7 @@ import {
 
 interface CoverOptions extends ReplayBindingOptions {
   readonly files: readonly string[];
-  /** Results of earlier runs are kept there. */
+  /** The directory of the result cache. */
   readonly cacheFolder: string;
 }
 
@@ -118,7 +119,10 @@ function settingsOf(o: CoverOptions): GraphSettings {
   };
 }
 
-/** Lines of events, as the recorder writes them; anything else holds states. */
+/**
+ * Whether the file is a recording of events, as the recorder writes it. Any other file is a trace
+ * of states.
+ */
 function isRecording(path: string): boolean {
   requireFile(path, 'trace', 'Pass recordings, or traces in ITF or NDJSON format.');
   const head = Buffer.alloc(200);
@@ -146,7 +150,7 @@ function followStates(
   const read = readTraceFiles(files, { from, values, variables, parameterNames, modelValues });
   for (const [i, { trace }] of read.entries()) {
     const match = new GraphMatch(system, runOf(seenSteps(trace, parameterNames)), rulesOf(binding));
-    // A step that does not name its action may have been several edges.
+    // A step that does not name its action may match several edges.
     for (const edge of match.edges().flat()) {
       taken[edge] = 1;
       const { action } = labels[graph.edgeLabel[edge]!]!;
@@ -188,7 +192,10 @@ async function addRecordings(
   problems.push(...validated.problems);
 }
 
-/** The edges that the recordings took; a model with small bounds may not hold all of them. */
+/**
+ * Marks the edges that the recordings took. A model with small bounds may not contain all of their
+ * steps.
+ */
 async function takeEdges(
   { binding }: BoundModel,
   files: readonly string[],
@@ -209,7 +216,7 @@ async function takeEdges(
     const matched = o.validated.traces[i]?.matched ?? 0;
     const steps = o.validated.matchedSteps.slice(passed, (passed += matched));
     const trace = { ...merged, events: inOrder(merged.events, steps) };
-    // A run with constants of its own is none of this graph.
+    // A run that overrides the constants is not a path in this graph.
     if (trace.constants.size > 0) {
       problems.push(
         `${trace.name}: it overrides the model's constants, so it adds no graph coverage`,
@@ -217,7 +224,8 @@ async function takeEdges(
       continue;
     }
     const match = new GraphMatch(system, trace, rulesOf(binding));
-    // One edge for each step, so that coverage is never more than one run of the model can have.
+    // Count one edge per step, so that coverage never exceeds what a single run of the model can
+    // achieve.
     for (const [edge] of match.edges()) if (edge !== undefined) taken[edge] = 1;
     const followed = Math.max(0, match.result.matched);
     if (followed === matched) continue;
@@ -228,7 +236,10 @@ async function takeEdges(
   }
 }
 
-/** The events as the spec has them, whose order may be another than that of their clocks. */
+/**
+ * Returns the events in the order in which the spec accepted them, which may differ from their
+ * timestamp order.
+ */
 function inOrder(
   events: readonly RecordedEvent[],
   steps: readonly MatchedStep[],
@@ -243,8 +254,9 @@ type Reached = Pick<
 >;
 
 /**
- * What the taken edges reach, by action and by arguments. Each guard counts the reached states in which
- * it is true and false: one that was never false has not been tested.
+ * Summarizes the coverage of the taken edges, by action and by arguments. For each guard it counts
+ * the reached states in which the guard is true and false: a guard that was never false has not
+ * been tested.
  */
 export function reachedOf(
   graph: StateGraph,
@@ -252,7 +264,7 @@ export function reachedOf(
   o: {
     readonly actions: readonly string[];
     readonly ignored: readonly string[];
-    /** Steps of recorded traces, by action. */
+    /** The number of steps in recorded traces, by action. */
     readonly recorded: ReadonlyMap<string, number>;
   },
 ): Reached {
@@ -299,7 +311,7 @@ export function reachedOf(
   };
 }
 
-/** By node: 1 where a taken edge begins or ends. */
+/** Returns a flag per node, which is 1 if a taken edge begins or ends there. */
 function statesOf(graph: StateGraph, taken: Uint8Array): Uint8Array {
   const states = new Uint8Array(graph.nodeCount);
   for (let node = 0; node < graph.nodeCount; node += 1) {
@@ -312,7 +324,7 @@ function statesOf(graph: StateGraph, taken: Uint8Array): Uint8Array {
   return states;
 }
 
-/** By label: the reached states that have an edge of it. */
+/** Counts, for each label, the reached states that have an outgoing edge with that label. */
 function allowedIn(graph: StateGraph, states: Uint8Array): Int32Array {
   const counts = new Int32Array(graph.labels.length);
   for (let node = 0; node < graph.nodeCount; node += 1) {
