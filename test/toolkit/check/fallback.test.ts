@@ -116,7 +116,7 @@ describe.skipIf(!isStable)('checkModel', { timeout: 120_000 }, () => {
   it('warns alike with and without a graph', async () => {
     const cfg = 'PROPERTY AtRest CONSTANT Zork = 1';
     const { warnings } = await check(cfg);
-    expect(warnings.join()).toMatch(/sets Zork.*AtRest speaks of one state/);
+    expect(warnings.join()).toMatch(/sets Zork.*AtRest is a state predicate/);
     expect((await check(cfg, graph)).warnings).toEqual(warnings);
   });
 

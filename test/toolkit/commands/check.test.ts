@@ -157,7 +157,7 @@ describe.skipIf(!hasJava)('bisim graph', () => {
     const { exitCode, stdout } = await run('graph', model, '--config', 'specs/Symmetric.cfg');
     expect([exitCode, stdout]).toEqual([
       0,
-      expect.stringMatching(/\d+ states, \d+ edges[^]*no code can be held to it: .*quotient/),
+      expect.stringMatching(/\d+ states, \d+ edges[^]*code cannot be checked against it: .*quotient/),
     ]);
   });
 });

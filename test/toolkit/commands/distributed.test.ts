@@ -96,7 +96,7 @@ describe.skipIf(!hasJava)('a distributed search', () => {
     const result = await search('CONSTANT N = 5\nINVARIANT NearInv', (text) => news.push(text));
     expect(news.join('\n')).toMatch(/^listening on port \d+ of all addresses/m);
     expect(result.notes.join('\n')).toContain('listen on all addresses');
-    expect(news.at(-1)).toMatch(/^found a violation; searching for the way to it, 60 s at most/);
+    expect(news.at(-1)).toMatch(/^found a violation; searching for its full trace, 60 s at most/);
     expect([result.verdict, result.kind, result.property]).toEqual([
       'violation',
       'invariant',

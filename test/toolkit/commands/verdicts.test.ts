@@ -95,7 +95,7 @@ Empties == <>[](water = 0)`;
     const cfg = 'SPECIFICATION Fair\nPROPERTY Empties\n';
     const found = await check('Bath', { text: bath, cfg }, walk);
     expect([found.verdict, found.trace]).toEqual(['ok', []]);
-    expect(found.tlc.warnings.join()).toContain('it finds that all hold');
+    expect(found.tlc.warnings.join()).toContain('all properties hold when it rechecks');
   });
 
   it('keeps no behaviour of a simulation from those who asked for it', async () => {

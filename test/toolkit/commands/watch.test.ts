@@ -63,12 +63,12 @@ describe.skipIf(!hasJava)('check --watch', () => {
     const watching = runWatch('Counter.tla', flags, around);
     const first = await printed.until(/watching for changes/);
     expect(first).toMatch(
-      /Counter.cfg: safe, says the engine \(6 distinct.*\n\nTLC:\nCounter.cfg: ok/,
+      /Counter.cfg: safe, according to the engine \(6 distinct.*\n\nTLC:\nCounter.cfg: ok/,
     );
     await writeFile(module, (await readFile(module, 'utf8')).replace('n < 7', 'n < 5'));
     const second = await printed.until(/watching for changes/);
     expect(second).toMatch(
-      /violation, says the engine[^]*Step\(2\)[^]*TLC:\n.*violation \(invariant SmallInv\)/,
+      /violation, according to the engine[^]*Step\(2\)[^]*TLC:\n.*violation \(invariant SmallInv\)/,
     );
     expect(first + second).not.toContain('differ');
     ending.abort();
@@ -86,7 +86,7 @@ describe.skipIf(!hasJava)('check --watch', () => {
     const around = { signal, cwd: folder, environment: {}, progress, print: printed.print };
     const watching = runWatch('Twice.tla', { ...flags, liveness: 'off' }, around);
     const text = await printed.until(/watching for changes/);
-    expect(text).toMatch(/safe, says the engine \(2 distinct states, 3 generated[^]*Twice.cfg: ok/);
+    expect(text).toMatch(/safe, according to the engine \(2 distinct states, 3 generated[^]*Twice.cfg: ok/);
     expect(text).not.toContain('differ');
     ending.abort();
     await expect(watching).rejects.toThrow(/abort/i);
@@ -137,8 +137,8 @@ describe.skipIf(!hasJava)('a difference to TLC', () => {
     const around = { signal, cwd: folder, environment: {}, progress: { write: () => true } };
     const { report } = await runCheck('Counted.tla', flags, around);
     expect((await differenceOf(safety, report as CheckReport, asked))?.split('\n')).toEqual([
-      'error: the engine and TLC differ on Counted.cfg: 5 distinct states, says the engine; 6, says TLC.',
-      'They part at Counted.tla:6:13, `n < 4`: TLC takes this step, the engine refuses it as one of Step(1).',
+      'error: the engine and TLC differ on Counted.cfg: the engine finds 5 distinct states, TLC finds 6.',
+      'They diverge at Counted.tla:6:13, `n < 4`: TLC takes this step, the engine rejects it as a step of Step(1).',
       '  from n = 3',
       '  to n = 4',
       expect.stringContaining('Either evaluator may be wrong.'),

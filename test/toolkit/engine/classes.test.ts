@@ -59,10 +59,10 @@ describe.skipIf(!hasJava)('the engine', () => {
   });
 
   it.each([
-    ['NEXT Next SYMMETRY Onto', 'such a SYMMETRY as Onto'],
-    ['NEXT Next SYMMETRY Local', 'such a SYMMETRY as Local'],
+    ['NEXT Next SYMMETRY Onto', 'the form of the SYMMETRY Onto'],
+    ['NEXT Next SYMMETRY Local', 'the form of the SYMMETRY Local'],
     ['NEXT Next SYMMETRY Nothing', 'a SYMMETRY without any permutation'],
-    ['NEXT Next SYMMETRY Merged', 'which is no permutation'],
+    ['NEXT Next SYMMETRY Merged', 'which is not a permutation'],
     ['NEXT Lazy VIEW Seen', 'the order of such a union, under a VIEW or a SYMMETRY (Ferry.tla:'],
   ])('leaves %s to TLC', async (more, why) => {
     await expect(explored(more)).rejects.toThrow(why);

@@ -129,7 +129,7 @@ describe.skipIf(!hasJava)('what a name stands for', () => {
 
   it.each([
     ['INIT Init\nNEXT Recursive', 'a primed name'],
-    ['SPECIFICATION Hidden', 'such a specification'],
+    ['SPECIFICATION Hidden', 'this form of specification'],
   ])('is left to TLC in %j', async (cfg, what) => {
     await expect(load(cfg)).rejects.toThrow(what);
   });

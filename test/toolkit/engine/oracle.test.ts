@@ -201,7 +201,7 @@ Next == Go`;
     const cycle: Record<string, TlaValue> = {};
     cycle['own'] = cycle;
     for (const value of [cycle, (() => 1) as unknown as TlaValue, 0.5, new Date() as never])
-      expect(() => fromTla(value)).toThrow(/no value of TLA\+/);
+      expect(() => fromTla(value)).toThrow(/not a TLA\+ value/);
   });
 
   /** Each initial state and each step, as TLC finds them. */

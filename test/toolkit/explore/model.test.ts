@@ -355,7 +355,7 @@ describe.skipIf(!hasJava)('expressions', () => {
     const expression = `LET IO == INSTANCE IOUtils IN IO!IOExec(<<"touch", "${file}">>)`;
     const nodes = [endOf(await walk(explorer))];
     expect(JSON.stringify(await explorer.evaluate({ expression, nodes }))).toContain(
-      'does not know IOExec',
+      'does not support IOExec',
     );
     expect(existsSync(file)).toBe(false);
   });

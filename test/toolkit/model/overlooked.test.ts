@@ -43,7 +43,7 @@ describe('a PROPERTY', () => {
 
   it('of one state is checked of the initial states alone', () => {
     const told =
-      'Small speaks of one state: as a PROPERTY it was checked in the initial states alone';
+      'Small is a state predicate: as a PROPERTY it was checked only in the initial states';
     expect(notes('PROPERTIES Always Small')).toEqual([expect.stringContaining(told)]);
     expect(notes('INVARIANT Small PROPERTY Small')).toEqual([]);
   });
@@ -63,7 +63,7 @@ describe('states that the cfg takes for one', () => {
   ];
 
   it('by SYMMETRY of a value that the spec names', () => {
-    const told = 'SYMMETRY Same takes boss for any other value of the set';
+    const told = 'SYMMETRY Same treats boss like any other value of the set';
     const cfg = 'CONSTANTS boss = boss SYMMETRY Same CONSTANT Crew =';
     expect(notes(`${cfg} {ann, boss}`, crew)).toEqual([expect.stringContaining(told)]);
     expect(notes(`${cfg} {ann, bob}`, crew)).toEqual([]);
@@ -79,7 +79,7 @@ it('a search with bounds says where it ended', () => {
   expect(notes('CONSTRAINT Low ACTION_CONSTRAINT Steps')).toEqual([
     `${beyond}: nothing beyond it was checked`,
   ]);
-  expect(notes('CONSTRAINT Low PROPERTY Leads')[0]).toContain('count for no PROPERTY');
+  expect(notes('CONSTRAINT Low PROPERTY Leads')[0]).toContain('not checked against any PROPERTY');
 });
 
 it('a constant with two values has the last', () => {

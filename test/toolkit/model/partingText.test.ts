@@ -56,7 +56,7 @@ describe.skipIf(!hasJava)('the engine parts from TLC', () => {
     it.each([
       [
         'Small = 4 Last = 2',
-        ':8:6, `n < Last`: TLC takes this step, the engine refuses it as one of Step(2).\n  from n = 2\n  to n = 4',
+        ':8:6, `n < Last`: TLC takes this step, the engine rejects it as a step of Step(2).\n  from n = 2\n  to n = 4',
       ],
       ['Small = 4 More = 5', ":9:6, `n' = n + by + More`: TLC takes this step"],
       ['Small = 4 First = 1', ':6:1, `Init == n = First`: TLC begins in this state'],
@@ -66,17 +66,17 @@ describe.skipIf(!hasJava)('the engine parts from TLC', () => {
       ['Small = 4 Rise = 1', ":13:15, `[n' <= n + Rise]_n`: the engine finds SlowProp false"],
       ['Small = 4 Rise = 0', ':5:8, `Rise > 0`: the engine finds this ASSUME false'],
     ])('with %s', async (constants, text) => {
-      expect(await told(constants, said)).toContain(`They part at Counter.tla${text}`);
+      expect(await told(constants, said)).toContain(`They diverge at Counter.tla${text}`);
     });
 
     it('nowhere, where both have one spec', async () => {
-      expect(await told('Small = 4', said)).toMatch(/^No expression is found/);
+      expect(await told('Small = 4', said)).toMatch(/^No diverging expression was found/);
     });
   });
 
   it('at the action that leads on from a deadlock of TLC', async () => {
     expect(await told('Last = 5', await runTlc(askedOf('Last = 4')))).toMatch(
-      /^They part at Counter.tla:7:1, .*: the engine takes this step of Step\([12]\).*\n {2}from n = 4/,
+      /^They diverge at Counter.tla:7:1, .*: the engine takes this step of Step\([12]\).*\n {2}from n = 4/,
     );
   });
 
@@ -87,7 +87,7 @@ describe.skipIf(!hasJava)('the engine parts from TLC', () => {
     });
 
     it.each([
-      ['Bound = 5 Last = 3', 8, 'TLC takes this step, the engine refuses it as one of Step(1)'],
+      ['Bound = 5 Last = 3', 8, 'TLC takes this step, the engine rejects it as a step of Step(1)'],
       ['Bound = 6', 7, 'the engine takes this step of Step(2) within Bounded, TLC does not'],
       ['Bound = 4', 12, 'the engine finds Bounded false, TLC does not'],
       ['Bound = 5 Small = 3', 11, 'the engine finds SmallInv false, TLC does not'],

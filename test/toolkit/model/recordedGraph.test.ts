@@ -15,7 +15,7 @@ it.each([
   ['cut short', whole.subarray(0, -1)],
   ['given the hash of another spec', edited(/"hash":"/, '"hash":"0')],
 ])('refuses a recording that is %s, by its name', (_, bytes) => {
-  expect(() => readRecording(path, bytes)).toThrow(`${path} is no recording of a graph`);
+  expect(() => readRecording(path, bytes)).toThrow(`${path} is not a recorded graph`);
 });
 
 it('keeps what TLC has warned of', () => {

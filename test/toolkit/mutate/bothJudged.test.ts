@@ -57,7 +57,7 @@ describe.skipIf(!hasJava)('a mutant that both judge', () => {
     ['no violation', 'SafeInv holds'],
   ])('is an error with the expression if the engine finds %s', async (_, other) => {
     await expect(confirmKill(mutant, { reason: other, source }, tlc)).rejects.toThrow(
-      /M1 in MCCounter.*TLC "SafeInv fails after 6 states". They part at Counter.tla:5:9, `n < 9`.*\n {2}from n = 4\n/,
+      /M1 in MCCounter.*TLC "SafeInv fails after 6 states". They diverge at Counter.tla:5:9, `n < 9`.*\n {2}from n = 4\n/,
     );
   });
 });

@@ -216,7 +216,7 @@ describe('mutants of a spec', () => {
     expect(exitCode).toBe(1);
     expect(report.score).toBeLessThan(1);
     expect(text).toMatch(
-      /Holes: behaviour changed, and nothing saw it\n {2}drop-update@specs\/Gate.tla:17/,
+      /Holes: behaviour changed, but no check detected it\n {2}drop-update@specs\/Gate.tla:17/,
     );
     expect(cases.filter(({ verdict }) => verdict === 'failed')).toHaveLength(report.holes);
   }, 240_000);

@@ -118,7 +118,7 @@ describe.skipIf(!hasJava)('an oracle', () => {
         self: {},
       };
       cycle.self = cycle;
-      expect(() => judge.step(1, cycle)).toThrow(/^x: a value that holds itself/);
+      expect(() => judge.step(1, cycle)).toThrow(/^x: a value that contains itself/);
       expect(reads).toBeLessThan(20);
       const nested = (inner: unknown, depth: number): unknown =>
         depth === 0 ? inner : [nested(inner, depth - 1)];
@@ -129,8 +129,8 @@ describe.skipIf(!hasJava)('an oracle', () => {
     it('names the variable that holds no value', () => {
       const cycle: unknown[] = [];
       cycle.push({ cycle });
-      expect(() => judge.step(1, cycle)).toThrow(/^x: a value that holds itself/);
-      expect(() => judge.step({ f: () => 1 }, 1)).toThrow('x: a function is no value of TLA+');
+      expect(() => judge.step(1, cycle)).toThrow(/^x: a value that contains itself/);
+      expect(() => judge.step({ f: () => 1 }, 1)).toThrow('x: a function is not a TLA+ value');
     });
   });
 
