@@ -18,15 +18,15 @@ import type { NodeStatus } from '../node/status/nodeStatus.ts';
 import type { NodeAsks } from './nodeAsks.ts';
 
 export interface ArchiveMarkerOptions {
-  /** It is closed with the marker, as `nodes` is. */
+  /** The marker closes `store` and `nodes` when it is closed itself. */
   readonly store: ObjectStore;
   readonly nodes: Pick<NodeAsks, 'ask' | 'close'>;
   /**
-   * The groups that hold data; undefined: they are not known yet. No mark is published until then, or
-   * while one of them has no leader.
+   * Returns the groups that hold data, or undefined if they are not known yet. No mark is published
+   * until they are known, or while one of them has no leader.
    */
   readonly groups: () => readonly number[] | undefined;
-  /** Must ask the nodes after it is called. */
+  /** Must poll the nodes on every call: a status from before the call is not good enough. */
   readonly statuses: () => Promise<readonly (NodeStatus | undefined)[]>;
   readonly clock: Clock;
   readonly wallMs: () => number;
@@ -35,20 +35,23 @@ export interface ArchiveMarkerOptions {
 
 const passMs = 1_000;
 const publishMs = 4_000;
-/** Leaders archive writes by then. What still waits, such as an election's barrier, is requested. */
+/**
+ * Leaders normally archive a write within this time. For entries that take longer, such as an
+ * election's barrier, the marker asks the leader to archive them.
+ */
 const overdueMs = 6_000;
-/** The marks stand still for so long before that is logged. */
+/** A warning is logged once no mark has been published for this long. */
 const stuckMs = 60_000;
 const closeMs = 1_500;
 const observedMax = 32;
 const groupsAtOnce = 8;
 
 interface Observed extends TimedMark {
-  /** By the monotonic clock. */
+  /** When the mark's second pass ended, by the monotonic clock. */
   readonly endedMs: number;
 }
 
-/** A group that held data and is gone: its table was deleted. */
+/** A group that held data until its table was deleted. */
 interface Ended {
   readonly slot: number;
   readonly goneMs: number;
@@ -61,18 +64,24 @@ export class ArchiveMarker {
   readonly #closing = new AbortController();
   readonly #loops: Promise<unknown>;
   #state: State = init;
-  /** When the current pass began, and the previous one. */
+  /** The wall-clock start times of the current pass and of the previous one. */
   #beganMs: number | undefined;
   #previousMs = 0;
   #observed: readonly Observed[] = [];
   #owner: ArchiveOwner | undefined;
-  /** Groups that have held data and still had a leader in the last pass, though they may be ending. */
+  /**
+   * Groups that have held data and still had a leader in the last pass. They may be in the process
+   * of being dropped.
+   */
   readonly #known = new Set<number>();
   readonly #leaders = new Map<number, string>();
   readonly #ended = new Map<number, Ended>();
-  /** The last slot that the archive is known to hold of each group, least recently read first. */
+  /**
+   * Each group's last slot that is known to be archived, ordered with the least recently read group
+   * first.
+   */
   readonly #archived = new Map<number, number>();
-  /** When the archive that `#archived` describes was started; undefined: it had no owner. */
+  /** When the archive that `#archived` describes was created, or undefined if it had no owner. */
   #sinceMs: number | undefined;
   #last: StoredMark | undefined;
   #throughMs: number | undefined;
@@ -90,7 +99,10 @@ export class ArchiveMarker {
     ]);
   }
 
-  /** The archive has everything that was acknowledged before this time; undefined: no mark yet. */
+  /**
+   * The archive holds every write that was acknowledged before this time. Undefined until the first
+   * mark is published.
+   */
   get throughMs(): number | undefined {
     return this.#throughMs;
   }
@@ -104,7 +116,10 @@ export class ArchiveMarker {
     }
   }
 
-  /** `why` no mark was published; undefined: one was. */
+  /**
+   * Logs when publishing stalls or resumes. `why` is the reason that no mark was published, or
+   * undefined if one was.
+   */
   #report(why: string | undefined): void {
     const { clock, logger } = this.#o;
     if (why === undefined) {
@@ -123,7 +138,8 @@ export class ArchiveMarker {
     const serving = this.#serving(await statuses());
     const groups = this.#o.groups();
     if (groups === undefined) return;
-    // A pass that waited for a leader must not date the slots of now to its beginning.
+    // If every group has a leader, this poll replaces all earlier slots of the pass, so the pass is
+    // dated to this poll.
     if (groups.every((group) => serving.has(group))) this.#beganMs = askedMs;
     const beganMs = (this.#beganMs ??= askedMs);
     const { previous } = this.#state;
@@ -166,12 +182,16 @@ export class ArchiveMarker {
       this.#observed = [];
       return;
     }
-    // An archive that is far behind reaches the old ones first, so they are thinned, not dropped.
+    // An archive that is far behind reaches the old marks first, so thin the list out instead of
+    // dropping the oldest.
     const all = [...this.#observed, mark];
     this.#observed = all.length > observedMax ? all.filter((_, i) => i % 2 === 0) : all;
   }
 
-  /** Returns why nothing was published. Leaders are asked to archive what has waited for `waitMs`. */
+  /**
+   * Publishes a mark, or returns the reason that it could not. Asks leaders to archive entries that
+   * have waited for `waitMs`.
+   */
   async #publish(waitMs: number): Promise<string | undefined> {
     const observed = this.#observed;
     if (observed.length === 0) {
@@ -183,14 +203,15 @@ export class ArchiveMarker {
     if (owner !== undefined && !this.#isOurs(owner)) return 'the archive belongs to another region';
     const head = await this.#marks.head();
     const isOlder = this.#last !== undefined && (head?.throughMs ?? 0) < this.#throughMs!;
-    // A head that was in flight survives the loss of the archive, so the owner record counts too.
+    // Detect a lost archive by its owner record as well as by its head, because a head write that
+    // was in flight survives the loss.
     const sinceMs = owner && (owner.sinceMs ?? 0);
     if (isOlder || sinceMs !== this.#sinceMs) {
       this.#sinceMs = sinceMs;
       this.#archived.clear();
       this.#last = undefined;
     }
-    // One group is read again each time, so that the loss of an idle group's archive is noticed too.
+    // Re-read one group each time, so that the loss of an idle group's archive is also detected.
     const [stalest = 0] = this.#archived.keys();
     this.#archived.delete(stalest);
     await this.#read(missing(observed.at(-1)!, this.#archived));
@@ -200,7 +221,8 @@ export class ArchiveMarker {
     if (mark === undefined)
       return `group ${missing(observed.at(-1)!, this.#archived)[0]} is not archived`;
     if (owner === undefined) {
-      // A leader that is asked writes the owner record, if the archive matches its log.
+      // The request makes the leader write the owner record, provided that the archive matches its
+      // log.
       if (overdue !== undefined) await this.#request([...mark.reach.keys()].slice(0, 1));
       return 'no node has claimed the archive';
     }
@@ -227,7 +249,10 @@ export class ArchiveMarker {
     });
   }
 
-  /** Stops at the first failure, so that a failing store is not asked once for every group. */
+  /**
+   * Asks the groups' leaders to archive their logs. Stops at the first failure, so that a failing
+   * store is not tried once per group.
+   */
   async #request(groups: readonly number[]): Promise<void> {
     await inTurns(groups, async (group) => {
       const leader = this.#leaders.get(group);
@@ -240,7 +265,10 @@ export class ArchiveMarker {
     });
   }
 
-  /** A restore to just before a table's deletion needs its groups in the mark that follows. */
+  /**
+   * Adds the final slots of deleted groups to the mark. A restore to just before a table's deletion
+   * needs them in the mark that follows it.
+   */
   async #withEnded(mark: TimedMark): Promise<TimedMark> {
     const finals: [number, number][] = [];
     for (const [group, { slot }] of [...this.#ended]) {
@@ -265,7 +293,10 @@ export class ArchiveMarker {
     this.#throughMs = mark.atMs;
   }
 
-  /** If the nodes still run, a last mark makes the archive complete through a planned stop. */
+  /**
+   * If the nodes are still running, publishes a final mark, so that the archive is complete up to a
+   * planned stop.
+   */
   async close(): Promise<void> {
     const { clock, nodes, store } = this.#o;
     this.#closing.abort();
@@ -285,7 +316,7 @@ export class ArchiveMarker {
   }
 }
 
-/** Works on a few groups at a time, until `work` returns false for one. */
+/** Calls `work` on a few groups at a time, and stops after a batch in which it returned false. */
 async function inTurns(
   groups: readonly number[],
   work: (group: number) => Promise<boolean>,

@@ -1,6 +1,8 @@
 /**
- * What the tables of a region consume, from what its nodes have counted. What must hold: a node that does not
- * answer, or a table whose name is not known any more, keeps nobody from seeing the others.
+ * Aggregates the nodes' counters into the capacity that each table of a region consumes.
+ *
+ * Invariant: an unresponsive node, or a table whose name is no longer known, does not prevent the
+ * rest from being reported.
  */
 import type { Clock } from '../../world/clock.ts';
 import type { Address } from '../../world/wire.ts';
@@ -11,19 +13,19 @@ import { TableRecords } from '../metadata/tableRecords.ts';
 import type { RegionConfig } from '../region/regionConfig.ts';
 import type { ItemClient } from '../requests/itemClient.ts';
 
-/** Of a table, or a global index; of each partition, too. */
+/** The consumption of a table, a global index or a partition. */
 export interface Used {
-  /** Units a second, of the last ten seconds. */
+  /** Capacity units per second, averaged over the last ten seconds. */
   readonly read: number;
   readonly write: number;
-  /** Requests a second. */
+  /** Throttled requests per second. */
   readonly throttled: number;
 }
 
 export interface TableUse extends Used {
-  /** Its name; `TABLE/INDEX` of a global index. */
+  /** The table's name, or `TABLE/INDEX` for a global index. */
   readonly name: string;
-  /** The hottest first. */
+  /** Sorted with the hottest partition first. */
   readonly partitions: readonly (Used & { readonly group: number })[];
 }
 
@@ -41,7 +43,10 @@ const heatOf = ({ read, write, throttled }: Used): number => read + write + thro
 const hottest = <T extends Used>(all: readonly T[]): readonly T[] =>
   [...all].sort((a, b) => heatOf(b) - heatOf(a));
 
-/** `names`: by the ids of tables and indexes. */
+/**
+ * Sums the nodes' counters by table and partition. `names` maps the IDs of tables and indexes to
+ * their names.
+ */
 export function tableUses(
   nodes: readonly (NodeUse | undefined)[],
   names: ReadonlyMap<string, string>,
@@ -74,7 +79,7 @@ export interface ConsumersOptions {
 
 export interface ConsumersPage {
   readonly region: string;
-  /** The hottest first. */
+  /** Sorted with the hottest table first. */
   readonly tables: readonly TableUse[];
 }
 
@@ -102,7 +107,7 @@ export class Consumers {
     return { region: region.region, tables: tableUses(await Promise.all(seen), names) };
   }
 
-  /** By the ids of tables and of their global indexes. */
+  /** Maps the IDs of tables and global indexes to their names. The result is cached briefly. */
   async #names(): Promise<ReadonlyMap<string, string>> {
     const nowMs = this.#o.clock.nowMs();
     if (this.#known !== undefined && nowMs < this.#known.atMs + knownMs) return this.#known.names;

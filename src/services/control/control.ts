@@ -1,6 +1,8 @@
 /**
- * The control plane of a region: it watches the nodes, has failed replicas replaced, and tells
- * operators and clients how the region stands. What must hold: nothing that serves a read or a write depends on it.
+ * Starts the control plane of a region. It monitors the nodes, replaces failed replicas, and
+ * reports the region's status to operators and clients.
+ *
+ * Invariant: serving reads and writes never depends on the control plane.
  */
 import type { Logger } from 'pino';
 import { program } from '../region/formats.ts';
@@ -54,11 +56,14 @@ interface Control {
   close(): Promise<void>;
 }
 
-/** A node that is slower is shown as down: who asks for the status of a region waits no longer. */
+/** A node that takes longer is shown as down, so that it cannot delay the region's status. */
 const nodeAskMs = 500;
 const hourMs = 3_600_000;
 
-/** Asks for the same pages again and again: those that are as they were are not sent. */
+/**
+ * Returns a fetch function for polling. It caches pages by ETag, so that unchanged ones are not
+ * sent again.
+ */
 function fetchKept(agents: Agents, keys: KeyRing | undefined): HealerOptions['fetchPage'] {
   const kept: FetchOptions['kept'] = new Map();
   return (address, path) => fetchPage(address, path, { agents, keys, kept });
@@ -86,7 +91,7 @@ function scrubbingOf(
   });
 }
 
-/** Sees to the groups of tables, and ends the client by which it does. */
+/** Starts creating and dropping the groups of tables. The result owns the client and closes it. */
 function placingOf(
   region: RegionConfig,
   logger: Logger,
@@ -122,18 +127,18 @@ function splittingOf(
   const statuses = async () => withoutLeft(region, await nodeStatuses(region, o.keys, o.fetchLast));
   const splitter = new Splitter({ items, nodes, statuses, clock: realClock });
   const enough = region.splitBytes ?? usualSplitBytes;
-  const splitting = new Splitting({ items, splitter, enough, logger, clock: realClock });
+  const autoSplitter = new Splitting({ items, splitter, enough, logger, clock: realClock });
   return {
     get tables() {
-      return splitting.tables;
+      return autoSplitter.tables;
     },
-    // The engine in memory cannot estimate sizes.
-    bytesOf: (table, group) => (region.inMemory ? undefined : splitting.bytesOf(table, group)),
+    // The in-memory engine cannot estimate sizes.
+    bytesOf: (table, group) => (region.inMemory ? undefined : autoSplitter.bytesOf(table, group)),
     consumers: new Consumers({ region, items, clock: realClock, fetchPage: o.fetchLast }),
     async close() {
       client.close();
       nodes.close();
-      await splitting.close();
+      await autoSplitter.close();
     },
   };
 }
@@ -141,13 +146,13 @@ function splittingOf(
 function endedOf(
   region: RegionConfig,
   logger: Logger,
-  { keys, placing }: Pick<Shown, 'keys'> & { readonly placing: Placing },
+  { keys, placer }: Pick<Shown, 'keys'> & { readonly placer: Placing },
 ): EndedArchives | undefined {
   const { archive, control: own, backupDays = usualBackupDays } = region;
   if (archive === undefined) return undefined;
   return new EndedArchives({
     store: () => archiveStore(archive),
-    there: () => placing.there,
+    there: () => placer.there,
     keepMs: backupDays * dayMs,
     regionMs: regionTime({ region, own, clock: realClock, dateOf: (at) => dateAt(at, { keys }) }),
     clock: realClock,
@@ -157,16 +162,16 @@ function endedOf(
 }
 
 async function markerOf(
-  { whole, placing }: { readonly whole: () => RegionConfig; readonly placing: Placing },
+  { fullRegion, placer }: { readonly fullRegion: () => RegionConfig; readonly placer: Placing },
   logger: Logger,
   o: { readonly keys: KeyRing | undefined; readonly fetchLast: HealerOptions['fetchPage'] },
 ): Promise<ArchiveMarker | undefined> {
-  const region = whole();
+  const region = fullRegion();
   if (region.archive === undefined) return undefined;
   return new ArchiveMarker({
     store: await archiveStore(region.archive),
     nodes: new NodeAsks({ region, wire: securedWire(o.keys), clock: realClock }),
-    groups: () => (placing.hasLooked ? whole().groups.map(({ number }) => number) : undefined),
+    groups: () => (placer.hasLooked ? fullRegion().groups.map(({ number }) => number) : undefined),
     statuses: () => nodeStatuses(region, o.keys, o.fetchLast),
     clock: realClock,
     wallMs,
@@ -187,7 +192,10 @@ function availabilityOf(region: RegionConfig, logger: Logger): Availability {
   });
 }
 
-/** Who asks has shown a certificate of the region: nobody else may know the secrets of clients. */
+/**
+ * Serves the clients' access keys. They are secret, so this requires mTLS: every caller has
+ * presented a certificate of the region.
+ */
 function accessPages(
   credentials: string,
   keys: KeyRing | undefined,
@@ -206,16 +214,19 @@ interface Shown {
   readonly region: RegionConfig;
   readonly keys: KeyRing | undefined;
   readonly agents: Agents;
-  /** With the groups of tables. */
-  readonly whole: () => RegionConfig;
-  readonly splitting: Pick<Splitting, 'tables' | 'bytesOf'>;
+  /** The region's config, extended with the groups of tables. */
+  readonly fullRegion: () => RegionConfig;
+  readonly autoSplitter: Pick<Splitting, 'tables' | 'bytesOf'>;
   readonly marker: Pick<ArchiveMarker, 'throughMs'> | undefined;
   readonly scrubbing: Scrubbing;
   readonly availability: Availability;
-  readonly placing: Pick<Placing, 'splitsOf'>;
+  readonly placer: Pick<Placing, 'splitsOf'>;
 }
 
-/** Nodes that are down, in memory or of an earlier version are left out. */
+/**
+ * Fetches each node's disk space. Omits nodes that are down, run in memory or run an earlier
+ * version.
+ */
 async function disksOf(
   { nodes }: RegionConfig,
   ask: (http: Address, path: string) => Promise<unknown>,
@@ -242,13 +253,13 @@ function statusOf({ region, keys, agents, ...o }: Shown): () => Promise<RegionSt
     ]);
     const leftMs = certificateLeftMs(keys);
     const certificate = leftMs === undefined ? {} : { certificateLeftMs: leftMs };
-    const shown = regionStatus(o.whole(), seen, disks);
+    const shown = regionStatus(o.fullRegion(), seen, disks);
     const leaders = new Map(shown.groups.map(({ group, leader }) => [group, leader]));
     const tables = tableStatuses(
-      o.splitting.tables,
+      o.autoSplitter.tables,
       (group) => leaders.get(group) ?? '',
-      (id) => o.placing.splitsOf(id),
-      (id, group) => o.splitting.bytesOf(id, group),
+      (id) => o.placer.splitsOf(id),
+      (id, group) => o.autoSplitter.bytesOf(id, group),
     );
     const availability = o.availability.status();
     const archive = region.archive && {
@@ -259,7 +270,7 @@ function statusOf({ region, keys, agents, ...o }: Shown): () => Promise<RegionSt
   };
 }
 
-/** Those that tell how the region stands. */
+/** The pages that report the region's status. */
 function shownPages(shown: Shown, consumers: Consumers): Readonly<Record<string, PageMaker>> {
   const status = statusOf(shown);
   const metrics = controlMetrics();
@@ -291,29 +302,30 @@ export async function startControl(
   await portsFree(wanted, 'Stop the process that uses the port, or change the config.');
   const agents = keptAgents();
   const fetchLast = fetchKept(agents, keys);
-  const placing = placingOf(region, logger, { keys, fetchLast });
-  const splitting = splittingOf(region, logger, { keys, fetchLast });
-  /** With the groups that tables have for themselves. */
-  const whole = (): RegionConfig => ({ ...region, groups: [...region.groups, ...placing.groups] });
-  const ended = endedOf(region, logger, { keys, placing });
-  const scrubbing = scrubbingOf(whole, logger, keys);
+  const placer = placingOf(region, logger, { keys, fetchLast });
+  const autoSplitter = splittingOf(region, logger, { keys, fetchLast });
+  /** The region's config, extended with the groups that are dedicated to tables. */
+  const fullRegion = (): RegionConfig => ({ ...region, groups: [...region.groups, ...placer.groups] });
+  const ended = endedOf(region, logger, { keys, placer });
+  const scrubbing = scrubbingOf(fullRegion, logger, keys);
   const availability = availabilityOf(region, logger);
-  const marker = await markerOf({ whole, placing }, logger, { keys, fetchLast });
-  const shown = { region, keys, agents, whole, splitting, scrubbing, placing, availability };
+  const marker = await markerOf({ fullRegion, placer }, logger, { keys, fetchLast });
+  const shown = { region, keys, agents, fullRegion, autoSplitter, scrubbing, placer, availability };
   const pages = {
     ...access,
     '/health': () => jsonPage({ ...keysHealth(keys), program }),
     '/region': () => jsonPage(region),
-    // Whoever has written down that a table is to have groups, or none any more, asks for this.
+    // An endpoint requests this page after it has recorded that a table needs groups, or that its
+    // groups must be dropped.
     '/placing': () => {
-      placing.wake();
+      placer.wake();
       return jsonPage({});
     },
     [reportsPage]: availability,
-    ...shownPages({ ...shown, marker }, splitting.consumers),
+    ...shownPages({ ...shown, marker }, autoSplitter.consumers),
   };
   const httpServer = await startHttpServer(region.control, pages, keys);
-  const written = new GroupWrites(splitting.consumers, realClock);
+  const written = new GroupWrites(autoSplitter.consumers, realClock);
   const healer = new Healer({
     written: () => written.current,
     region,
@@ -321,7 +333,7 @@ export async function startControl(
     wire: securedWire(keys),
     clock: realClock,
     fetchPage: fetchLast,
-    placed: () => placing.groups,
+    placed: () => placer.groups,
   });
   logger.info({ address: region.control }, 'ready');
   return {
@@ -329,7 +341,7 @@ export async function startControl(
       healer.close();
       written.close();
       availability.close();
-      await Promise.all([placing.close(), splitting.close(), ended?.close(), marker?.close()]);
+      await Promise.all([placer.close(), autoSplitter.close(), ended?.close(), marker?.close()]);
       await scrubbing.close();
       await httpServer.close();
       agents.destroy();

@@ -1,4 +1,7 @@
-/** What the control plane measures of its region; docs/triad/operating/alerts.yml has rules for it. */
+/**
+ * The control plane's Prometheus metrics for its region. The alerting rules are in
+ * docs/triad/operating/alerts.yml.
+ */
 import { Gauge } from 'prom-client';
 import { availabilityMetrics } from '../availability/availabilityMetrics.ts';
 import { processRegistry } from '../region/processMetrics.ts';
@@ -51,7 +54,7 @@ const gauges: Readonly<Record<string, readonly [string, (status: RegionStatus) =
   ],
 };
 
-/** Gives the metrics as Prometheus reads them. */
+/** Returns a function that renders a region's status in the Prometheus text format. */
 export function controlMetrics(): (status: RegionStatus) => Promise<string> {
   const registry = processRegistry();
   const all = Object.entries(gauges).map(([name, [help, valueOf]]) => {

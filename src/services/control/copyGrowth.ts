@@ -1,20 +1,25 @@
 /**
- * Whether the copies that a recovery waits for still grow. What must hold: one that takes long is waited
- * for, and so is one that waits for its turn behind others; one that begins again and again is not.
+ * Tracks whether the replica copies that a recovery waits for are still making progress.
+ *
+ * Invariant: the recovery keeps waiting for a copy that is slow or is queued behind other copies,
+ * but not for one that keeps restarting.
  */
 import type { NodeStatus } from '../node/status/nodeStatus.ts';
 
 export class CopyGrowth {
-  /** The most that each has had, of slots and of pieces. */
+  /** The highest count of slots, and of snapshot pieces, that each copy has reached. */
   readonly #most = new Map<string, number>();
   #grownMs = -Infinity;
 
-  /** When any has grown last. */
+  /** When any copy last made progress. */
   get grownMs(): number {
     return this.#grownMs;
   }
 
-  /** Slots count of the group that is waited for alone: those of one that serves never end. */
+  /**
+   * Records the progress of a node's copies. Slots count only for the `awaited` group, because a
+   * serving group gains slots indefinitely.
+   */
   see({ node, groups }: NodeStatus, awaited: number, nowMs: number): void {
     const note = (what: string, count: number): void => {
       if (count <= (this.#most.get(what) ?? 0)) return;

@@ -1,6 +1,7 @@
 /**
- * Which groups of a table are to split, and where. What must hold: no group splits for what it served before it
- * last did.
+ * Decides which groups of a table should split, and at which key hash.
+ *
+ * Invariant: a group never splits because of traffic that it served before its last split.
  */
 import { heatMs } from '../admission/consumption.ts';
 import type { Loaded } from './splitter.ts';
@@ -15,10 +16,10 @@ const nameOf = ({ range }: Loaded): string => `${range.group} ${range.generation
 
 export class DueSplits {
   readonly #enough: number;
-  /** By tables: when each group was first seen with the places that it has now. */
+  /** For each table, when each group was first seen with its current key range. */
   #sinceMs = new Map<string, ReadonlyMap<string, number> | undefined>();
 
-  /** `enough`: a group that has so many bytes splits. */
+  /** `enough` is the size in bytes at which a group splits. */
   constructor(enough: number) {
     this.#enough = enough;
   }
@@ -36,7 +37,7 @@ export class DueSplits {
     });
   }
 
-  /** Other tables are gone. */
+  /** Forgets all tables except these, because the others have been deleted. */
   keep(tables: readonly string[]): void {
     this.#sinceMs = new Map(tables.map((table) => [table, this.#sinceMs.get(table)]));
   }

@@ -1,6 +1,9 @@
 /**
- * Which nodes need not answer for a group to end. Pure. One that was taken away is stopped once it is empty, and
- * stays listed for good. What must hold: none is taken for empty that the group still names as a member.
+ * Decides which nodes need not confirm that a group has been dropped. A decommissioned node is
+ * stopped once it is empty, but stays in the config forever, so it never responds. The function is
+ * pure.
+ *
+ * Invariant: a node is never considered empty while the group still lists it as a member.
  */
 import type { GroupStatus } from '../node/status/nodeStatus.ts';
 import type { NodeEntry } from '../region/regionConfig.ts';
@@ -11,7 +14,11 @@ interface Seen {
   readonly groups: readonly Pick<GroupStatus, 'group' | 'epoch' | 'members'>[];
 }
 
-/** Undefined: the group is not to be dropped yet, since only its replicas tell that it waits for one that leaves. */
+/**
+ * Returns the unreachable nodes that are leaving and hold no member of the group. Returns undefined
+ * if the group must not be dropped yet: it is waiting for a leaving node, and dropping its replicas
+ * would erase the only record of that.
+ */
 export function emptyNodes(
   nodes: readonly Pick<NodeEntry, 'id' | 'leaving'>[],
   seen: readonly (Seen | undefined)[],
@@ -22,7 +29,8 @@ export function emptyNodes(
     .sort((a, b) => b.epoch - a.epoch);
   const holders = newest?.members.map((member) => nodeOf(undefined, member)) ?? [];
   const silent = nodes.filter(({ id }) => !seen.some((status) => status?.node === id));
-  // The replica that named them may have been dropped already, and the others be silent now.
+  // The membership is unknown: the replica that reported it may have been dropped already, and the
+  // others may be unreachable.
   if ((newest?.epoch ?? 0) === 0 && silent.some(({ leaving }) => leaving !== true)) return [];
   const empty = silent.filter(({ id, leaving }) => leaving === true && !holders.includes(id));
   const awaited = silent.filter((node) => !empty.includes(node));

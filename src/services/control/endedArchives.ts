@@ -1,6 +1,8 @@
 /**
- * What the archive has of groups that went with their tables: it leaves once nobody can go back to a time
- * when they were there. What must hold: nothing of a group that is there is ever removed.
+ * Removes the archived data of groups whose tables were deleted, once no restore can go back to a
+ * time when the groups existed.
+ *
+ * Invariant: the data of an existing group is never removed.
  */
 import type { Logger } from 'pino';
 import { groupName, groupsPrefix, padded } from '../../storage/archive/archiveManifest.ts';
@@ -10,9 +12,9 @@ import { placedAfter } from '../../storage/placement.ts';
 import type { Clock, Timer } from '../../world/clock.ts';
 
 const dayMs = 86_400_000;
-/** A process that begins has other things to do. */
+/** The first cleanup is delayed, because a process that has just started is busy. */
 const firstMs = 600_000;
-/** Of the groups' names: how many letters tell that numbers are no config's. */
+/** The number of digits that a group's number has in an object name. */
 const numberLetters = 10;
 const endedMark = '.ended-';
 const namesAtOnce = 1_000;
@@ -20,18 +22,27 @@ const nothing = new Uint8Array();
 
 export interface EndedArchivesOptions {
   readonly store: () => Promise<ObjectStore>;
-  /** The numbers of all groups that are there, or are ending; undefined: nobody knows now. */
+  /**
+   * Returns the numbers of all groups that exist or are being dropped, or undefined if they are not
+   * known at present.
+   */
   readonly there: () => ReadonlySet<number> | undefined;
   readonly keepMs: number;
   readonly clock: Clock;
-  /** Of the wall clock. */
+  /** Reads the wall clock. */
   readonly nowMs: () => number;
-  /** See requests/regionTime.ts. */
+  /**
+   * Returns the time according to the region's other machines; see
+   * src/services/requests/regionTime.ts.
+   */
   readonly regionMs: () => Promise<number>;
   readonly logger: Logger;
 }
 
-/** The groups of tables that have something there; most names of a large one are passed over. */
+/**
+ * Yields the table groups that have objects in the store. Skips most object names of a large group
+ * instead of listing them.
+ */
 async function* groupsIn(store: ObjectStore): AsyncGenerator<number> {
   for (let next = placedAfter + 1, more = true; more;) {
     more = false;
@@ -47,7 +58,8 @@ async function* groupsIn(store: ObjectStore): AsyncGenerator<number> {
 type Times = Pick<EndedArchivesOptions, 'nowMs' | 'regionMs' | 'keepMs'>;
 
 /**
- * When a group was first seen to be gone stands beside what it archived. Its time begins by the later of this
+ * Removes a deleted group's objects once its retention period has passed. A marker object next to
+ * them records when the group was first seen to be gone. The period starts by the later of this
  * machine's clock and the region's, and ends by the earlier.
  */
 async function removeIfEnded(
@@ -62,13 +74,16 @@ async function removeIfEnded(
     return store.put(marks + padded(Math.max(nowMs(), await regionMs()), 16), nothing);
   const lastMs = Number(mark.split(endedMark)[1]) + keepMs;
   if (!(nowMs() > lastMs && (await regionMs()) > lastMs)) return;
-  // The mark goes last: where this is broken off it goes on.
+  // Delete the marker last, so that an interrupted removal resumes.
   for (const name of await store.list(groupName(group)))
     if (name !== mark) await store.delete(name);
   await store.delete(mark);
 }
 
-/** A group that fails keeps no other from going: the first failure is thrown at the end. */
+/**
+ * A failure in one group does not stop the removal of the others. The first error is thrown at the
+ * end.
+ */
 export async function removeEnded(
   store: ObjectStore,
   there: ReadonlySet<number>,
@@ -82,7 +97,10 @@ export async function removeEnded(
   if (errors.length > 0) throw errors[0];
 }
 
-/** The region's time is asked for only if there is something to remove by this machine's. */
+/**
+ * Removes expired completeness marks. Queries the region's time only if a mark has expired by this
+ * machine's clock.
+ */
 async function removeOldMarks(store: ObjectStore, times: Times): Promise<void> {
   const { nowMs, regionMs, keepMs } = times;
   const marks = new CompleteMarks(store);
@@ -90,7 +108,7 @@ async function removeOldMarks(store: ObjectStore, times: Times): Promise<void> {
   await marks.removeBefore(Math.min(nowMs(), await regionMs()) - keepMs);
 }
 
-/** Once a day. */
+/** Runs the cleanup once a day. */
 export class EndedArchives {
   readonly #o: EndedArchivesOptions;
   #timer: Timer;

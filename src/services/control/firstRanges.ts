@@ -1,6 +1,8 @@
 /**
- * Has each group of a table say which places it has, as the table's record gives them to it. What must hold:
- * what a group says already stays; nothing waits for it.
+ * Writes each group's initial key range, taken from its table's record, into the group itself.
+ *
+ * Invariants: a range that a group already stores is never overwritten, and no request waits for
+ * these writes.
  */
 import { severalText } from '../../item/change.ts';
 import { init } from '../../protocol/split.ts';
@@ -11,7 +13,7 @@ import type { Placement } from '../metadata/placements.ts';
 import type { ItemClient } from '../requests/itemClient.ts';
 import { ownersOf } from '../requests/placedTables.ts';
 
-/** Nothing changes where the group says it already. */
+/** Has no effect if the group already stores a range. */
 export async function sayFirst(items: ItemClient, table: string, own: Owner): Promise<void> {
   const value = rangeText(init({ table, ...own }));
   await items.change(rangeKey, severalText({ expected: null, value, also: [] }), own.group);
@@ -19,7 +21,7 @@ export async function sayFirst(items: ItemClient, table: string, own: Owner): Pr
 
 export class FirstRanges {
   readonly #items: ItemClient;
-  /** Of groups that say it, or are being told. */
+  /** The groups whose range has been written or is being written. */
   readonly #told = new Set<number>();
   #last: Promise<void> = Promise.resolve();
 
@@ -27,9 +29,12 @@ export class FirstRanges {
     this.#items = items;
   }
 
-  /** One group after the other; what fails is done when the record is seen again. */
+  /**
+   * Writes the ranges one group at a time. A failed write is retried when the record is next
+   * observed.
+   */
   see({ id, table, groups }: Placement): void {
-    // The groups of the metadata themselves never split.
+    // The groups that store the metadata never split, so they need no range.
     if (table !== 'active' || id.length !== tableIdLength) return;
     const made = groups.filter(({ phase }) => phase === 'made');
     const parts = made.map(({ from, number }) => ({ from, group: number }));

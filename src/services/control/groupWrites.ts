@@ -1,6 +1,8 @@
 /**
- * How much is written to each group, for whoever moves replicas off nodes that have too much to do. What must
- * hold: it changes seldom, so that a move that has begun is still wanted at the next look.
+ * Samples each group's write rate, which the healer uses to move replicas off overloaded nodes.
+ *
+ * Invariant: the rates change rarely, so that a move that has started is still wanted in the
+ * healer's next pass.
  */
 import type { Clock, Timer } from '../../world/clock.ts';
 import type { Consumers } from './consumers.ts';
@@ -8,12 +10,12 @@ import type { Consumers } from './consumers.ts';
 const lookMs = 60_000;
 
 export class GroupWrites {
-  /** Units a second, by the numbers of the groups. */
+  /** Write units per second, by group number. */
   current: ReadonlyMap<number, number> = new Map();
   readonly #timer: Timer;
 
   constructor(consumers: Pick<Consumers, 'page'>, clock: Clock) {
-    // Where nobody answers, what was known stays.
+    // If a sample fails, the previous rates stay in effect.
     this.#timer = clock.every(lookMs, () => void this.#look(consumers).catch(() => undefined));
   }
 

@@ -1,7 +1,9 @@
 /**
- * The healer: it watches the nodes, and where a group misses a member it sees to a new one, by
- * requests to the nodes. It keeps nothing: where the replicas are is read from the nodes. What must
- * hold: no read and no write waits for it; see healing.ts for why a second one does no harm.
+ * The healer monitors the nodes. When a group loses a member, it sends the nodes the requests that
+ * add a replacement. It persists nothing, and learns the location of replicas from the nodes.
+ *
+ * Invariant: no read or write waits for the healer. See src/services/control/healing.ts for why it
+ * is safe to run two healers at once.
  */
 import type { Logger } from 'pino';
 import type { Clock, Timer } from '../../world/clock.ts';
@@ -19,42 +21,50 @@ export interface HealerOptions {
   readonly region: RegionConfig;
   readonly wire: Wire;
   readonly clock: Clock;
-  /** Gives the page that it gave last where that has not changed. */
+  /** Must return the same object as on the previous call if the page has not changed. */
   readonly fetchPage: (address: Address, path: string) => Promise<unknown>;
   readonly logger: Logger;
-  /** The groups that there are beside those of the config: the same list as long as they are the same. */
+  /**
+   * Returns the groups that exist in addition to those in the config. Must return the same array
+   * while they are unchanged.
+   */
   readonly placed?: () => readonly GroupConfig[];
-  /** Units a second, by the numbers of the groups. */
+  /** Returns write units per second, by group number. */
   readonly written?: () => ReadonlyMap<number, number>;
-  /** After so long without an answer a node has failed; undefined: what its lease makes of it. */
+  /**
+   * A node that has not responded for this long has failed. By default, this is derived from the
+   * lease duration.
+   */
   readonly failedMs?: number;
 }
 
-/** Of the lease: a node that does not answer for so long has failed. */
+/** A node that has not responded for this multiple of the lease duration has failed. */
 const failedShare = 2 * suspectShare;
-/** A process that ended and is started anew is back by then. */
+/** Long enough for a process that has exited to be restarted. */
 const failedMsMin = 2_000;
 export function failedAfterMs(leaseMs: number): number {
   return Math.max(failedMsMin, Math.ceil(leaseMs * failedShare));
 }
 const tickMs = 250;
-/** Where nothing is to be done, the groups are looked at less often. */
+/** The interval between passes while there is nothing to heal. */
 const idleMs = 5_000;
 const troubledMs = 500;
 const askMs = 1_000;
 const unwantedMs = 3_000;
-/** Between two moves of leaders: the first group has elected its new leader by then. */
+/** The pause between two leader moves, long enough for the first group to elect its new leader. */
 const leaderMoveMs = 1_000;
-/** Copies that are begun in one look. */
+/** The maximum number of copies that one pass starts. */
 const buildsMax = 512;
 const isBuild = ({ op }: Deed): boolean => op.kind === 'build' || op.kind === 'resume';
 
 class Watched {
-  /** Of the process that answered last; another one may have lost what this one had. */
+  /**
+   * Identifies the process that last responded. A new process may have lost data that this one had.
+   */
   run: unknown;
   heardMs: number;
   asked = false;
-  /** It was looked at since it has failed. */
+  /** Whether a pass has been scheduled since the node failed. */
   isGone = false;
 
   constructor(nowMs: number) {
@@ -69,16 +79,19 @@ export class Healer {
   readonly #leaders = new LeaderBalance();
   readonly #timer: Timer;
   readonly #failedMs: number;
-  /** Of the last look: what takes several is written to the log once. */
+  /**
+   * The requests of the last pass, so that a request that is repeated over several passes is logged
+   * only once.
+   */
   #told: ReadonlyMap<string, Deed> = new Map();
-  /** What the nodes said when nothing was to be done. */
+  /** The nodes' statuses in the last pass, if it found nothing to heal. */
   #whole: readonly (NodeStatus | undefined)[] = [];
   #placed: readonly GroupConfig[] = [];
-  /** Since when replicas that wait are to end. */
+  /** For each pending replica that should be retired, since when that has been so. */
   #unwanted = new Map<string, number>();
   #nextMs = 0;
   #tickedMs: number;
-  /** Why nothing is done: as it was told. */
+  /** The config mismatch that was last logged as the reason for suspending healing. */
   #misjudged: string | undefined;
   #looking = false;
   #closed = false;
@@ -94,7 +107,7 @@ export class Healer {
     this.#timer = clock.every(tickMs, () => this.#tick());
   }
 
-  /** Time that this process itself did not have counts against no node. */
+  /** Extends the nodes' deadlines by any time for which this process itself was stalled. */
   #forgive(): void {
     const nowMs = this.#o.clock.nowMs();
     const lostMs = nowMs - this.#tickedMs - tickMs;
@@ -124,7 +137,8 @@ export class Healer {
   async #watch(node: Watched, http: Address): Promise<void> {
     const sinceMs = this.#o.clock.nowMs() - node.heardMs;
     if (node.asked) return sinceMs < this.#failedMs / 2 ? undefined : this.#silent(node);
-    // One that has answered is left alone for a while, so that many answers fit in before it has failed.
+    // Pause between probes of a responsive node, but briefly enough that several probes fit within
+    // the failure timeout.
     if (node.run !== undefined && sinceMs < Math.min(1.5 * tickMs, this.#failedMs / 6)) return;
     node.asked = true;
     const page = await this.#o.fetchPage(http, '/health').catch(() => undefined);
@@ -137,14 +151,20 @@ export class Healer {
     node.run = run;
   }
 
-  /** It is looked at when it has failed, not when a region that was whole is looked at again. */
+  /**
+   * Schedules a pass for the moment at which the node counts as failed, instead of waiting for the
+   * next idle pass.
+   */
   #silent(node: Watched): void {
     const failsMs = node.heardMs + this.#failedMs;
     if (!node.isGone) this.#nextMs = Math.min(this.#nextMs, failsMs);
     node.isGone = failsMs <= this.#o.clock.nowMs();
   }
 
-  /** Undefined once it has failed: a machine without power refuses nothing, and the others do not wait. */
+  /**
+   * Resolves to undefined as soon as the node counts as failed. A machine without power does not
+   * refuse connections, and must not delay the pass.
+   */
   #statusOf(node: Watched, http: Address): Promise<NodeStatus | undefined> {
     const { clock, fetchPage } = this.#o;
     const leftMs = node.heardMs + this.#failedMs - clock.nowMs();
@@ -175,7 +195,7 @@ export class Healer {
       return { entry, status: said[i], run: this.#nodes.get(entry.id)!.run };
     });
     this.#leaders.observe(observed, clock.nowMs());
-    // One that leaves may be gone for good.
+    // A node that is leaving may have been shut down permanently.
     const isGone = region.nodes.map(({ leaving }, i) => leaving === true && said[i] === undefined);
     const placed = this.#o.placed?.() ?? this.#placed;
     const isSame = said.every((status, i) => (status ?? isGone[i]) && status === this.#whole[i]);
@@ -187,7 +207,7 @@ export class Healer {
       return (status?.terms && misjudged(region, status.terms)) ?? [];
     });
     if (wrong.length > 0) {
-      // What it would replace may be what the region stands on.
+      // The configs disagree, so healing could replace replicas that the region depends on.
       if (wrong[0] !== this.#misjudged) logger.error({ why: wrong[0] }, 'healing is suspended');
       [this.#misjudged] = wrong;
       this.#nextMs = clock.nowMs() + idleMs;
@@ -227,8 +247,9 @@ export class Healer {
   }
 
   /**
-   * A replica that waits may be about to become a member, by another healer or by an earlier request: ended then, it
-   * would leave its group a copy short. It ends once nobody has wanted it for a while.
+   * Returns the requests to send now. A pending replica may be about to become a member, through
+   * another healer or an earlier request, and retiring it then would leave its group one copy
+   * short. It is therefore retired only after it has been unwanted for a while.
    */
   #due(deeds: ReadonlyMap<string, Deed>): readonly Deed[] {
     const nowMs = this.#o.clock.nowMs();
@@ -242,14 +263,17 @@ export class Healer {
     });
   }
 
-  /** Until the next of those that are silent has failed. */
+  /**
+   * The delay until the next pass, which ends early if an unresponsive node is about to count as
+   * failed.
+   */
   #restMs(seen: ReadonlyMap<string, SeenNode>): number {
     const silent = [...seen.values()].filter(({ status }) => status === undefined);
     const left = silent.map(({ downMs }) => this.#failedMs - downMs).filter((ms) => ms > 0);
     return Math.min(troubledMs, ...left);
   }
 
-  /** One that is not answered is asked for again at the next look, if it is still to be done. */
+  /** Ignores the result: the next pass repeats an unanswered request if it is still needed. */
   async #ask({ node, group, op }: Deed): Promise<void> {
     await this.#asks.ask(node, group, op, askMs);
   }

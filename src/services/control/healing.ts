@@ -1,11 +1,15 @@
 /**
- * What is to be done so that every group has its members again, from what the nodes say: a failed
- * replica is replaced by a log replica, and that one by a storage replica once a node has room for
- * it. Pure: nothing is remembered from one look to the next. What must hold: one member is replaced
- * at a time, by one that has the log, and for the epoch that was looked at; so two healers that do
- * not know of each other do no harm. A copy that was found damaged is given up here alone, and only
- * while most others are whole: see src/protocol/repair.ts. No replacement gives one zone a quorum:
- * where every free node would, the group continues without the member.
+ * Plans the requests that restore every group's membership, given the nodes' statuses. A failed
+ * replica is first replaced by a log replica, which is in turn replaced by a storage replica once a
+ * node can host one. The planner is pure: it remembers nothing from one pass to the next.
+ *
+ * Invariants:
+ * - One member is replaced at a time, by a replica that has the log, and only in the epoch that was
+ *   observed. Two healers that are unaware of each other are therefore safe.
+ * - Only this planner discards a replica that was found to be damaged, and only while a majority of
+ *   the others are intact; see src/protocol/repair.ts.
+ * - No replacement gives one zone a quorum. If every free node would do so, the group continues
+ *   without the member.
  */
 import { keepsSpread, spread } from '../../protocol/membership/zones.ts';
 import { giveUp, init } from '../../protocol/repair.ts';
@@ -19,7 +23,7 @@ import { moves } from './moves.ts';
 import type { Move, Placed } from './moves.ts';
 import { confirmedMembers, hasUsableItems, sharesHistory } from './resumption.ts';
 
-/** A change to ask a node for. */
+/** A change to a group, and the node to send it to. */
 export interface Deed {
   readonly node: string;
   readonly group: number;
@@ -27,28 +31,39 @@ export interface Deed {
 }
 
 export interface SeenNode {
-  /** Undefined: it does not answer. */
+  /** Undefined if the node does not respond. */
   readonly status: NodeStatus | undefined;
-  /** For how long it has not answered. */
+  /** How long ago the node last responded. */
   readonly downMs: number;
 }
 
-/** A new member copies the log before it is proposed: up to so many slots, which it gets later. */
+/**
+ * A new member copies the log before it is proposed. It may lag by at most this many slots, which
+ * it receives later.
+ */
 export const lagMax = 8_192;
 
 /**
- * A short log says nothing of how much a group holds. One that copies items has nothing until it has them all, and
- * one that lacks what the leader has dropped has yet to copy them.
+ * Whether a pending replica has caught up enough to be proposed. A small lag alone is not enough,
+ * because a short log says nothing about how much data the group holds. A replica that is copying
+ * items reports no slots until it has all the items, and one that lacks slots that the leader has
+ * truncated has yet to copy the items.
  */
 function isNear({ copied }: GroupStatus, { base, commit }: GroupStatus): boolean {
   return copied >= Math.max(1, base, commit / 2, commit - lagMax);
 }
 
-/** Whether it can promise more: a log with damage in some groups takes the records of all. */
+/**
+ * Whether the node can persist new promises. A quarantined log, which is damaged in some groups,
+ * still accepts records for all groups.
+ */
 const writes = (status: NodeStatus | undefined): status is NodeStatus =>
   status?.mode === 'up' || status?.mode === 'quarantined';
 
-/** Only the reserve is left on its disk, so it refuses to start a copy. */
+/**
+ * Whether only the reserve is left on the node's disk, in which case the node refuses to start a
+ * copy.
+ */
 const isLow = (status: NodeStatus | undefined): boolean => status?.terms?.isLow === true;
 
 interface Here {
@@ -56,13 +71,16 @@ interface Here {
   readonly status: GroupStatus;
 }
 
-/** A replica that may have to end; what remains of one has no name, and is in no epoch. */
+/**
+ * A replica that may have to be retired. The damaged remains of a replica have an empty name and
+ * epoch 0.
+ */
 interface Retiring {
   readonly node: string;
   readonly status: Pick<GroupStatus, 'replica' | 'epoch'>;
 }
 
-/** A member, and the node for the replica that takes its place. */
+/** A member to remove, and the node that will host its replacement. */
 interface Replacement {
   readonly out: string;
   readonly target: NodeEntry;
@@ -74,11 +92,17 @@ export class Healing {
   readonly #afterMs: number;
   readonly #zoneOf: (node: string) => string;
   readonly #replicas = new Map<number, Here[]>();
-  /** What is damaged or in doubt on a node, and counts for nothing in its group. */
+  /**
+   * By group, the damaged remains and the replicas that have been in doubt for too long. They do
+   * not count as replicas of the group.
+   */
   readonly #remains = new Map<number, Retiring[]>();
   #whole = true;
 
-  /** Whether all groups have a leader that serves and the members they should, as far as was seen. */
+  /**
+   * Whether every group has a serving leader and its full membership. Only meaningful after
+   * planning.
+   */
   get whole(): boolean {
     return this.#whole;
   }
@@ -95,7 +119,8 @@ export class Healing {
         if (others === undefined) this.#replicas.set(each.group, [here]);
         else others.push(here);
       }
-      // Its doubt may last, and then it is to be replaced: no process begins or ends by which that would be seen.
+      // A replica may stay in doubt and then need replacing. No process start or exit would signal
+      // that, so the healer must keep polling.
       this.#whole &&= (status?.doubtful?.length ?? 0) === 0;
       const nameless = status?.remains?.map((group) => ({ group, replica: '', epoch: 0 })) ?? [];
       for (const each of [...nameless, ...(status?.overdue ?? [])]) {
@@ -105,7 +130,7 @@ export class Healing {
     }
   }
 
-  /** `written`: units a second, by the numbers of the groups. */
+  /** Returns the requests to send. `written` holds write units per second, by group number. */
   deeds(written?: ReadonlyMap<number, number>): readonly Deed[] {
     const { nodes, groups, nodeWrites } = this.#region;
     const placed = groups.map((group): Placed => {
@@ -131,7 +156,7 @@ export class Healing {
     return !members.some((member) => this.#isFailed(group, member));
   }
 
-  /** Where the members of a group are, as far as anybody tells. */
+  /** The nodes of a group's members, in the newest epoch that any replica reports. */
   #nodesOf(group: GroupConfig): readonly string[] {
     const all = this.#replicas.get(group.number) ?? [];
     const [newest] = all.map(({ status }) => status).sort((a, b) => b.epoch - a.epoch);
@@ -139,14 +164,17 @@ export class Healing {
     return newest.members.map((member) => nodeOf(group, member));
   }
 
-  /** Nodes that were not started since another one was added speak to it no more than it to them. */
+  /**
+   * Whether the nodes in `to` have `node` in their config. A node that has not been restarted since
+   * `node` was added cannot communicate with it.
+   */
   #isKnown(node: string, to: readonly string[]): boolean {
     return to.every((other) => {
       return this.#seen.get(other)?.status?.terms?.nodes?.includes(node) !== false;
     });
   }
 
-  /** Without a leader that serves nothing can be changed. */
+  /** Plans the requests for one group. Without a serving leader, the group cannot be changed. */
   #deedsOf(group: GroupConfig, move: Move | undefined): readonly Deed[] {
     const all = this.#replicas.get(group.number) ?? [];
     const leader = all
@@ -168,7 +196,7 @@ export class Healing {
         : move && moved !== undefined
           ? { out: moved, target: move.to }
           : undefined;
-    // A member's may be all that is left of what it has promised.
+    // Spare the remains on a member's node: they may be the only record of that member's promises.
     const remains = (this.#remains.get(group.number) ?? []).filter(({ node }) => {
       return !members.some((member) => nodeOf(group, member) === node);
     });
@@ -178,10 +206,12 @@ export class Healing {
       if (members.includes(status.replica) || (isResumed && status === waiting.status))
         return false;
       if (status.epoch > 0) return status.epoch <= epoch;
-      // What has copied items goes on while another member fails and comes back: it is needed then.
+      // Spare a pending storage replica until the group is healthy. If another member fails and
+      // returns meanwhile, the items that it has copied are needed afterwards.
       return node !== replacement?.target.id && (isWhole || this.#roleOf(node) !== 'storage');
     });
-    // What cannot write keeps it until it can, and is then asked to end it.
+    // A node that cannot write keeps its replica, and is asked to retire it once it can write
+    // again.
     const ending = retired.filter(({ node }) => writes(this.#seen.get(node)?.status));
     const ended = [...ending, ...(failed.length === 0 ? damaged : [])].map(
       ({ node, status: { replica, epoch: seen } }): Deed => {
@@ -196,7 +226,10 @@ export class Healing {
     return next === undefined ? ended : [...ended, next];
   }
 
-  /** Failed members go first. A node that one of them cannot use, for its zone, may suit another member. */
+  /**
+   * Chooses the member to replace, starting with failed members. A node that is in the wrong zone
+   * for one member may suit another.
+   */
   #replacement(
     group: GroupConfig,
     leader: GroupStatus,
@@ -213,8 +246,9 @@ export class Healing {
   }
 
   /**
-   * While a log replica stands in, writes are as durable as ever. So a full copy does not start while a
-   * node that may have the items, and could take the log replica's place, may only be restarting.
+   * Whether to postpone a full copy. While a log replica substitutes for a member, writes are as
+   * durable as usual. It is therefore worth waiting for a node that may only be restarting, may
+   * still have the items, and could replace the log replica.
    */
   #awaitsReturn(group: GroupConfig, leader: GroupStatus, out: string, target: NodeEntry): boolean {
     if (target.role === 'log' || this.#hasHeadStart(group, leader, target.id)) return false;
@@ -230,13 +264,19 @@ export class Healing {
     });
   }
 
-  /** Whether a node is copying the group already, or can resume from a replica that was left out. */
+  /**
+   * Whether a node is already copying the group, or can resume from a replica that was removed from
+   * it.
+   */
   #hasHeadStart(group: GroupConfig, leader: GroupStatus, node: string): boolean {
     const here = this.#replicas.get(group.number)?.find((each) => each.node === node);
     return here !== undefined && (here.status.epoch === 0 || this.#mayResume(group, leader, here));
   }
 
-  /** Members that are silent but have not failed count for now: `#resume` waits for their answer. */
+  /**
+   * Members that are unresponsive but have not yet failed count here. `#resume` waits for their
+   * response.
+   */
   #mayResume(group: GroupConfig, leader: GroupStatus, { node, status }: Here): boolean {
     const seen = this.#seen.get(node)?.status;
     if (seen === undefined || this.#roleOf(node) !== 'storage') return false;
@@ -262,11 +302,11 @@ export class Healing {
     return { node, group, op: { kind: 'resume', replica, epoch, source: leader.node } };
   }
 
-  /** The copy that is to be built again, of those that were found damaged: one at a time. */
+  /** Chooses at most one of the damaged replicas to be rebuilt. */
   #givenUp(group: GroupConfig, { members, storage }: GroupStatus, all: readonly Here[]): Here[] {
     const answering = all.filter(({ node, status }) => {
       const seen = this.#seen.get(node)?.status;
-      // One in doubt needs all the others, the damaged one too, to be whole again.
+      // A replica that is in doubt needs all the others, including the damaged one, to recover.
       const isDoubtful = seen?.doubtful?.includes(group.number) === true;
       return storage.includes(status.replica) && writes(seen) && !isDoubtful;
     });
@@ -281,9 +321,10 @@ export class Healing {
   }
 
   /**
-   * A damaged copy is replaced like one that failed, by a change of the epoch that was looked at, and ends after
-   * that. Another healer may replace a member meanwhile, and two would be gone if this one had ended at once. Only
-   * where no other node has room for its group it ends first.
+   * Returns the damaged replica if another node can host its replacement. It is then replaced like
+   * a failed one, by reconfiguring the observed epoch, and is retired afterwards. Retiring it at
+   * once could leave the group two members short, because another healer may be replacing a
+   * different member. It is retired first only if no other node can host the group.
    */
   #replaceable(
     group: GroupConfig,
@@ -304,16 +345,19 @@ export class Healing {
     const seen = this.#seen.get(nodeOf(group, member));
     if (seen === undefined) return true;
     if (seen.status === undefined) return seen.downMs >= this.#afterMs;
-    // Its disk is full: it can keep no promise, and needs no time to come back from that.
+    // The node's disk is full, so it cannot persist promises. Unlike a restart, this gets no grace
+    // period.
     if (!writes(seen.status)) return true;
-    // The node is there, and has lost it: its disk, or what it can trust of it.
-    // Replicas of several groups may have one name.
+    // The node is up, but may have lost the replica with its disk or through damage. Replicas of
+    // different groups can have the same name.
     return !seen.status.groups.some((each) => {
       return each.group === group.number && each.replica === member;
     });
   }
 
-  /** Where the replica that takes a member's place is to be: never where one zone would gain a quorum. */
+  /**
+   * Chooses the node for a member's replacement. Never chooses one that would give a zone a quorum.
+   */
   #target(
     group: GroupConfig,
     leader: GroupStatus,
@@ -331,9 +375,11 @@ export class Healing {
       if (!keepsSpread(held, [...kept, id], zoneOf)) return false;
       return writes(this.#seen.get(id)?.status) && this.#isKnown(id, kept);
     });
-    // A log replica is there within seconds; but there is no leader without a storage replica.
+    // A log replica is ready within seconds, so it is the first substitute for a failed storage
+    // replica. Otherwise prefer a storage replica, because a leader must be one.
     const first = failed && storage.includes(out) ? 'log' : 'storage';
-    // What is damaged on a node stays there, and its log with it, until it is built anew there.
+    // Prefer a node that has a damaged replica: the damage stays in its log until the replica is
+    // rebuilt there.
     const isDamaged = (node: string): boolean =>
       this.#seen.get(node)?.status?.damaged?.includes(number) === true;
     const lacksSpace = (node: string): boolean =>
@@ -344,7 +390,8 @@ export class Healing {
       (role === first ? 0 : 4) +
       (zones.has(zone) ? 2 : 0) +
       (isDamaged(id) ? 0 : 1);
-    // A working log replica gives way to another one only if that takes the quorum away from one zone.
+    // A working log replica is replaced by another log replica only if that takes a quorum away
+    // from one zone.
     const isGain = ({ id, role }: NodeEntry): boolean =>
       role === 'storage' || (spreads(id) && !spread(held, zoneOf));
     const usable = failed ? free : free.filter(isGain);
@@ -360,7 +407,7 @@ export class Healing {
     waiting: GroupStatus | undefined,
   ): Deed | undefined {
     const { epoch, members, storage } = leader.status;
-    // What is there of an older epoch ends first.
+    // A replica of an older epoch on the target node must be retired first.
     if (waiting !== undefined && waiting.epoch > 0) return undefined;
     if (waiting === undefined || !isNear(waiting, leader.status)) {
       const op = { kind: 'build', source: leader.node } as const;

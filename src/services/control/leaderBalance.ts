@@ -1,12 +1,12 @@
 /**
  * Chooses leaders to move, so that every node leads a similar number of groups. Each move goes to a
- * node that leads at least two groups fewer, so the moves come to an end. A move is the leader's
+ * node that leads at least two groups fewer, so balancing terminates. A move is the leader's
  * ordinary hand-over: a wrong choice costs an election, never data.
  *
  * A hand-over normally goes to the first other member, so restarts concentrate leaders. To spread
- * them, the control plane names a successor to every member before the leader relinquishes. That
- * changes only who stands first, so the protocol is unaffected. A node that loses a leader soon
- * after receiving it waits twice as long for the next, up to an hour.
+ * them, the control plane names a successor to every member before the leader steps down. That only
+ * changes which member campaigns first, so the protocol is unaffected. A node that loses a leader
+ * soon after receiving it waits twice as long for the next, up to an hour.
  */
 import type { GroupStatus, NodeStatus } from '../node/status/nodeStatus.ts';
 import type { NodeEntry } from '../region/regionConfig.ts';
@@ -32,18 +32,21 @@ export const settleMs = 30_000;
 /** That time doubles, up to this limit, whenever a node fails or loses a leader soon after it received one. */
 const settleMsMax = 3_600_000;
 const soonMs = 600_000;
-/** Balancing starts at this difference in groups led, or at this share of them, whichever is larger. */
+/**
+ * Balancing starts when two nodes differ by this many groups led, or by this fraction of them,
+ * whichever is larger.
+ */
 const startGap = 3;
 const startShare = 0.1;
 
-/** What is remembered of a node between observations. */
+/** The state that is retained for a node between observations. */
 interface History {
   run: unknown;
-  /** The groups that it is expected to lead. */
+  /** The groups that the node is expected to lead. */
   led: Set<number>;
   stableSinceMs: number;
   waitMs: number;
-  /** When it last received a leader, if it has been stable since. */
+  /** When the node last received a leader, if it has been stable since. */
   receivedMs: number | undefined;
 }
 
@@ -55,7 +58,9 @@ interface Member {
 const ledBy = (status: NodeStatus | undefined): Set<number> =>
   new Set(status?.groups.filter(({ serving }) => serving).map(({ group }) => group));
 
-/** Its health reasons cover a slow, full or damaged disk and replicas that are catching up. */
+/**
+ * A node's health reasons include a slow, full or damaged disk, and replicas that are catching up.
+ */
 const isHealthy = ({ entry, status }: ObservedNode): boolean =>
   entry.leaving !== true && status?.mode === 'up' && status.reasons?.length === 0;
 
@@ -90,7 +95,7 @@ export class LeaderBalance {
   /** Groups take turns, so that one whose follower lags does not block the others. */
   #lastGroup = 0;
 
-  /** To be called with every poll of the nodes, also while the region is being healed. */
+  /** Must be called with every poll of the nodes, even while the region is being healed. */
   observe(nodes: readonly ObservedNode[], nowMs: number): void {
     this.#nodes = nodes;
     for (const node of nodes) {
@@ -110,7 +115,10 @@ export class LeaderBalance {
     }
   }
 
-  /** The next move, given the last observation. Only for a region with nothing to heal. */
+  /**
+   * Returns the next move, given the last observation. Call it only when the region has nothing to
+   * heal.
+   */
   next(nowMs: number): LeaderMove | undefined {
     const leads = ({ node }: Member): number => this.#history.get(node.node)!.led.size;
     const isSettled = ({ node }: Member): boolean => {
@@ -142,7 +150,10 @@ export class LeaderBalance {
     };
   }
 
-  /** The leader has accepted the move. A successor that does not take over counts as having lost the group. */
+  /**
+   * Records that the leader has accepted the move. A successor that does not take over counts as
+   * having lost the group.
+   */
   moved({ group, op }: LeaderMove, nowMs: number): void {
     for (const { node, replica } of membersByGroup(this.#nodes).get(group) ?? []) {
       const history = this.#history.get(node.node)!;

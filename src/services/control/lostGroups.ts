@@ -1,4 +1,7 @@
-/** Groups of tables of which no node that answers has a copy: the records alone tell that they should be there. */
+/**
+ * Finds table groups that have no replica on any responding node. Only the table records show that
+ * such groups should exist.
+ */
 import type { KeyRing } from '../../world/keys.ts';
 import { securedWire } from '../../world/wire.ts';
 import { Metadata } from '../metadata/metadata.ts';
@@ -11,15 +14,18 @@ import { ItemClient } from '../requests/itemClient.ts';
 
 export interface LostGroups {
   readonly groups: readonly GroupConfig[];
-  /** False: not all records could be read, and there may be more. */
+  /** False if some records could not be read, so that more groups may be lost. */
   readonly isAll: boolean;
 }
 
-/** For an operator who is told no more than that. */
+/** The warning for the operator when the list may be incomplete. */
 export const notAllKnown =
   'cannot read table metadata: groups with no reachable replica may be missing from this list';
 
-/** A group that was recovered just now has a leader by then. */
+/**
+ * The read timeout, in lease durations. It gives a group that has just been recovered time to elect
+ * a leader.
+ */
 const leasesWaited = 3;
 
 async function recorded(region: RegionConfig, keys: KeyRing | undefined): Promise<LostGroups> {
@@ -52,7 +58,7 @@ export async function lostGroups(region: RegionConfig, keys?: KeyRing): Promise<
   const held = new Set(all.map(({ number }) => number));
   const groups = before.groups.filter(({ number }) => !held.has(number));
   if (groups.length === 0 || !before.isAll) return { ...before, groups };
-  // Their table may have been deleted meanwhile.
+  // Read the records again, because a table may have been deleted meanwhile.
   const after = await recorded(region, keys);
   const still = new Set(after.groups.map(({ number }) => number));
   return { ...before, groups: groups.filter(({ number }) => still.has(number) || !after.isAll) };

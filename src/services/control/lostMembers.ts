@@ -1,7 +1,10 @@
 /**
- * Groups that have most of their members and still cannot go on: some are in doubt, and wait for one that
- * is not there (src/protocol/doubt.ts). What must hold: a group that can elect a leader by itself is left
- * alone; all members that are left go on together, so that nothing is lost of what any of them has.
+ * Finds groups that have a majority of their members but still cannot make progress, because some
+ * members are in doubt and are waiting for a member that is gone (see src/protocol/doubt.ts).
+ *
+ * Invariants:
+ * - A group that can elect a leader by itself is left alone.
+ * - All surviving members continue together, so that none of their data is lost.
  */
 import { mayGiveUp } from '../../protocol/doubt.ts';
 import { isQuorum } from '../../protocol/replication/operators.ts';
@@ -12,13 +15,16 @@ import type { Deed } from './healing.ts';
 
 export interface LostMembers {
   readonly group: number;
-  /** Those that are waited for. */
+  /** The missing members that the group is waiting for. */
   readonly members: readonly string[];
-  /** Their nodes. */
+  /** The nodes of the missing members. */
   readonly lost: readonly string[];
-  /** Those of them that do not answer: the others have other data already. */
+  /**
+   * The lost nodes that do not respond. The other lost nodes are running, but no longer hold their
+   * member's data.
+   */
   readonly silent: readonly string[];
-  /** The nodes of the other members. */
+  /** The nodes of the surviving members. */
   readonly left: readonly string[];
 }
 
@@ -60,7 +66,7 @@ function lostOf(group: GroupConfig, seen: readonly NodeStatus[]): LostMembers | 
   return { group: group.number, members, lost, silent, left: left.map(({ node }) => node) };
 }
 
-/** What each member that is left is told. */
+/** The requests that make each surviving member continue without the lost ones. */
 export function deedsOf({ group, members, silent, left }: LostMembers): readonly Deed[] {
   return left.map((node) => ({ node, group, op: { kind: 'without', members, lost: silent } }));
 }

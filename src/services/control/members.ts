@@ -1,6 +1,10 @@
 /**
- * On which disks the members of new groups begin. Pure. What must hold: no two on one node; as many zones
- * as there are, even if one is down; where most could not begin, none is asked to.
+ * Chooses the disks on which the members of new groups are created. The functions are pure.
+ *
+ * Invariants:
+ * - No two members of a group are on the same node.
+ * - A group spans as many zones as possible, even if one of them is down.
+ * - If a majority of a group's members could not be created, none is requested.
  */
 import { isQuorum } from '../../protocol/replication/operators.ts';
 import type { NodeStatus } from '../node/status/nodeStatus.ts';
@@ -18,7 +22,10 @@ interface Place {
   leads: number;
 }
 
-/** A node that is down, or too old, has a place all the same: others may be too few. */
+/**
+ * A node that is down or runs too old a version is still a candidate, because there may be too few
+ * others.
+ */
 function placesOf(
   nodes: readonly NodeEntry[],
   seen: readonly (NodeStatus | undefined)[],
@@ -35,7 +42,10 @@ function placesOf(
     });
 }
 
-/** The names of the members of each of so many groups, the one first that is to lead; undefined: there are too few nodes now. */
+/**
+ * Returns the member names for `count` new groups, each list starting with the intended leader.
+ * Returns undefined if too few nodes are up.
+ */
 export function newMembers(
   nodes: readonly NodeEntry[],
   seen: readonly (NodeStatus | undefined)[],

@@ -1,24 +1,27 @@
 /**
- * Which replicas move to other nodes, so that a new node gets its share, one that is to leave holds nothing in
- * the end, and one that is written to too much is relieved. Pure, and the same for what looks the same: what is
- * under way goes on at the next look. What must hold: but to empty a node, no move takes another one over its
- * threshold, so that moves come to an end; no group has fewer zones after it than before, unless a
- * node is emptied and nothing else can be had; and then it gets them back as soon as it can. No move
- * gives one zone a quorum of a group, not even to empty a node.
+ * Plans replica moves, so that a new node gets its share, a leaving node is drained, and a node
+ * with too much write load is relieved. The planner is pure and deterministic, so the next pass
+ * continues a move that is in progress.
+ *
+ * Invariants:
+ * - Except to drain a node, no move takes its target over the write threshold, so moves terminate.
+ * - No move reduces the number of zones that a group spans, unless a node is being drained and
+ *   there is no alternative. The group then regains the zone as soon as possible.
+ * - No move gives one zone a quorum of a group, not even to drain a node.
  */
 import { keepsSpread } from '../../protocol/membership/zones.ts';
 import { zoneOfNode } from '../region/nodeZones.ts';
 import type { NodeEntry } from '../region/regionConfig.ts';
 
-/** A group with the nodes of its members. */
+/** A group and the nodes of its members. */
 export interface Placed {
   readonly number: number;
   readonly nodes: readonly string[];
-  /** Units a second: each of its members has to write them. */
+  /** Write units per second. Every member has to apply them. */
   readonly writes?: number | undefined;
-  /** Nodes that copy it, to become members. */
+  /** The nodes that are copying the group in order to become members. */
   readonly copying?: readonly string[];
-  /** It has no leader, or has to be healed first. */
+  /** Whether the group has no leader or must be healed first. */
   readonly isStuck?: boolean;
 }
 
@@ -27,28 +30,37 @@ export interface Move {
   readonly to: NodeEntry;
 }
 
-/** Moves at once: each copies items, and others want the same disks. */
+/**
+ * The maximum number of concurrent moves. Each one copies items and competes with other work for
+ * the disks.
+ */
 export const movesMax = 4;
 
-/** Of all groups of a node, in units a second. */
+/** The default limit on write units per second, summed over all groups of a node. */
 const usualWritesMax = 5_000;
-/** Of that: a group with less is not worth copying for it. */
+/** A group with less than this fraction of the limit is not worth moving to relieve a node. */
 const shareMin = 0.02;
 
 interface Choice extends Move {
-  /** By how many replicas the shares of both differ; a node that has to give it away counts as the fullest. */
+  /** How many more replicas the source has than the target. Infinity if the move is required. */
   readonly gain: number;
-  /** Of the group afterwards. */
+  /** The number of zones that the group spans after the move. */
   readonly zones: number;
 }
 
-/** Of those that can move: what has been copied is not given up for a move that is only as good. */
+/**
+ * Returns the groups that can move, with moves in progress first, so that a partial copy is not
+ * abandoned for a move that is no better.
+ */
 function begunFirst(groups: readonly Placed[]): readonly Placed[] {
   const begun = ({ copying = [] }: Placed): number => Number(copying.length > 0);
   return groups.filter(({ isStuck }) => !isStuck).sort((a, b) => begun(b) - begun(a));
 }
 
-/** By the numbers of the groups. `takes`: whether the members on some nodes reach one, and it writes. */
+/**
+ * Returns the moves by group number. `takes` returns whether a node is writable and reachable from
+ * the nodes of the remaining members.
+ */
 export function moves(
   nodes: readonly NodeEntry[],
   groups: readonly Placed[],
@@ -64,7 +76,8 @@ export function moves(
     if (share !== undefined) shares.set(node, share + count);
   };
   for (const group of groups) for (const node of group.nodes) add(node, 1, group);
-  // The first node of a new zone has no room for all groups.
+  // Cap a node at twice the average share, because the first node of a new zone cannot hold every
+  // group.
   const staying = storage.filter(({ leaving }) => leaving !== true).length;
   const shareMax = (2 * [...shares.values()].reduce((sum, share) => sum + share, 0)) / staying;
   const zoneOf = zoneOfNode(nodes);
@@ -85,7 +98,7 @@ export function moves(
               const apart = shares.get(from.id)! - shares.get(to.id)!;
               return { from: from.id, to, zones, gain: isNeeded ? Infinity : apart };
             })
-            // With one more here and one less there nothing would be gained.
+            // With a difference of one replica, a move would only reverse the imbalance.
             .filter(({ to, gain }) => gain >= 2 && takes(to, kept))
             .filter(({ to }) => keepsSpread(held, [...kept, to.id], zoneOf))
             .filter(({ zones }) => from.leaving === true || zones >= zonesOf(held))

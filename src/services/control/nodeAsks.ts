@@ -1,4 +1,4 @@
-/** Asks the nodes of a region, as the control plane alone may. */
+/** The client for the node requests that only the control plane is allowed to send. */
 import { rangeKey } from '../../storage/placement.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { Wire } from '../../world/wire.ts';
@@ -36,7 +36,10 @@ export class NodeAsks {
     return (await this.#links.get(node)?.ask({ group, key: '', op }, timeoutMs)) ?? 'unsent';
   }
 
-  /** What a node's copy says of the group's places, with or without a leader. Null: nothing; undefined: the node is silent. */
+  /**
+   * Reads the group's key range from the node's replica, which works without a leader. Returns null
+   * if the replica has none, and undefined if the node does not respond.
+   */
   async rangeText(node: string, group: number): Promise<string | null | undefined> {
     const op = { kind: 'item', isEventual: true } as const;
     const answer = await this.#links.get(node)?.ask({ group, key: rangeKey, op }, usualMs);

@@ -1,8 +1,9 @@
 /**
- * Sees to the groups that tables have for themselves: it has them made where a table is to have some,
- * and dropped where it goes; spec: specs/placement/Placement.tla. It keeps nothing: what is to be done
- * stands in the records. What must hold: no read and no write waits for it; it may end at any time, and
- * another one goes on.
+ * Creates a table's dedicated groups when the table is created, and drops them when it is deleted;
+ * spec: specs/placement/Placement.tla.
+ *
+ * Invariants: no read or write waits for this work. The process may stop at any time, and another
+ * one then continues from the table records.
  *
  * A message that creates a replica can arrive after disk loss or table deletion. Table metadata
  * therefore first records a never-used group number and its members' disk IDs. If a member never
@@ -38,31 +39,34 @@ import { StrayGroups } from './strayGroups.ts';
 
 export interface PlacingOptions {
   readonly region: RegionConfig;
-  /** It is closed with this. */
+  /** `close` also closes this client. */
   readonly client: Client;
   readonly wire: Wire;
   readonly clock: Clock;
-  /** Of all nodes, as they are now. */
+  /** Polls all nodes for their current status. */
   readonly statuses: () => Promise<readonly (NodeStatus | undefined)[]>;
   readonly logger: Logger;
 }
 
-/** Whoever wants something done says so; this is for what nobody could say. */
+/** Endpoints wake the control plane when there is work. Polling only covers lost notifications. */
 const lookMs = 5_000;
 const againMs = 500;
 const askMs = 1_000;
-/** Whoever is given up too early costs a number, and more work for a machine that has much to do. */
+/**
+ * The timeout for creating a replica. Giving up too early wastes a group number, and adds work to a
+ * machine that is already busy.
+ */
 const bearMs = 5_000;
 
 type Group = State['groups'][number];
 
-/** A record, and where it stands. */
+/** A placement record and the store that holds it. */
 interface Kept {
   readonly record: Placement;
   readonly in: Placements;
 }
 
-/** Waits until it is so, or all have ended. */
+/** Resolves once `isEnough` returns true or all the promises have resolved. */
 function enough(all: readonly Promise<void>[], isEnough: () => boolean): Promise<void> {
   return new Promise((done, failed) => {
     for (const each of all) each.then(() => isEnough() && done(), failed);
@@ -81,13 +85,16 @@ export class Placing {
   readonly #working = new Set<string>();
   #again: Timer | undefined;
   #all: readonly Kept[] = [];
-  /** The groups that hold items of tables now; the same list as long as they are the same. */
+  /** The groups that currently hold table items. The array is replaced only when they change. */
   groups: readonly GroupConfig[] = [];
-  /** Whether the records have been read. Until then `groups` is empty, whatever tables there are. */
+  /** Whether the records have been read. Until then `groups` is empty, even if tables exist. */
   hasLooked = false;
-  /** The numbers of all that are there, or are ending; undefined: they are not known yet. */
+  /**
+   * The numbers of all groups that exist or are being dropped, or undefined if they are not known
+   * yet.
+   */
   there: ReadonlySet<number> | undefined;
-  /** The greatest number that a record or a node has told of. */
+  /** The highest group number that any record or node has reported. */
   #lastSeen = placedAfter;
   #looking: Promise<unknown> | undefined;
   #next: Promise<unknown> | undefined;
@@ -117,13 +124,13 @@ export class Placing {
     if (!isSame) this.groups = made.map(({ number, members }) => placedGroup(number, members));
   }
 
-  /** How many groups of a table were splitting at the last look. */
+  /** How many of a table's groups were splitting in the last pass. */
   splitsOf(id: string): number {
     const kept = this.#all.find(({ record }) => record.id === id);
     return kept === undefined ? 0 : openChildren(kept.record).length;
   }
 
-  /** Looks what is to be done: now, or once more when it has looked. */
+  /** Starts a pass now or, if one is running, as soon as it finishes. */
   wake(): void {
     if (this.#closed) return;
     if (this.#looking === undefined) {
@@ -135,7 +142,7 @@ export class Placing {
     } else this.#next ??= this.#looking.then(() => ((this.#next = undefined), this.wake()));
   }
 
-  /** What takes several looks is written to the log once. */
+  /** Logs only the first of several consecutive failures, and schedules a retry. */
   #failed(err: unknown): void {
     if (this.#closed) return;
     if (!this.#isTroubled)
@@ -150,7 +157,8 @@ export class Placing {
   }
 
   async #look(): Promise<void> {
-    // Before the records: a number stands there before any node has heard of it.
+    // Poll the nodes before reading the records. A group is recorded before any node learns of it,
+    // so a new group cannot be mistaken for a stray.
     const seen = await this.#o.statuses();
     const { home, placements } = this.#metadata;
     const all = (await home.all()).map((record): Kept => ({ record, in: home }));
@@ -164,7 +172,7 @@ export class Placing {
       ...held,
     ];
     this.#lastSeen = numbers.reduce((a, b) => Math.max(a, b), this.#lastSeen);
-    // Without the records of tables, groups are unknown that hold their items.
+    // Without the table records, groups that hold items would look like strays.
     if (isWhole) {
       const records = all.map(({ record }) => record);
       const groups = records.flatMap((record) => record.groups);
@@ -186,13 +194,13 @@ export class Placing {
     }
   }
 
-  /** Whether the node has done it. */
+  /** Returns whether the node carried out the change. */
   async #ask(node: string, group: number, op: Change, timeoutMs = askMs): Promise<boolean> {
     const answer = await this.#nodes.ask(node, group, op, timeoutMs);
     return typeof answer === 'object' && answer.status === 'ok';
   }
 
-  /** One step: the record says what comes next. */
+  /** Takes the next step that the table's record calls for. */
   async #settle(kept: Kept, seen: readonly (NodeStatus | undefined)[]): Promise<void> {
     const { id } = kept.record;
     let state = await kept.in.find(id);
@@ -204,11 +212,11 @@ export class Placing {
     const isSettled = state === undefined || state.table === 'active';
     if (isSettled) this.#note(kept, state);
     else this.#wakeLater();
-    // Others wait for the group that has their records.
+    // Other tables are waiting for this group, because it stores their records.
     if (isSettled && kept.in === this.#metadata.home) this.wake();
   }
 
-  /** What is known here is as new as what was just done. */
+  /** Updates the cached copy of a record that has just been changed or removed. */
   #note(kept: Kept, record: Placement | undefined): void {
     const others = this.#all.filter((each) => each.record.id !== kept.record.id);
     this.#know(record === undefined ? others : [...others, { ...kept, record }]);
@@ -234,7 +242,7 @@ export class Placing {
     });
   }
 
-  /** Each part that has no group gets a number, and disks for its members. */
+  /** Reserves a group number and member disks for each partition that has no group. */
   async #reserve(
     { record: state, in: placements }: Kept,
     seen: readonly (NodeStatus | undefined)[],
@@ -254,8 +262,9 @@ export class Placing {
   }
 
   /**
-   * Gives the members that are there, once the group serves, or is slow to. The one that is to lead begins
-   * last: it finds the others there, and is elected at once.
+   * Creates a group's replicas, waits until the group serves or times out, and returns the members
+   * that exist. The intended leader is created last, so that it finds the others and is elected at
+   * once.
    */
   async #begin(
     table: string,
@@ -264,7 +273,8 @@ export class Placing {
   ): Promise<readonly string[]> {
     const said = await this.#strays.rangeOf(number, seen);
     if (said === undefined) throw new Error(`a node that has group ${number} does not answer`);
-    // It was made before, and a forced recovery has taken that from the record: given up, it would lose its items.
+    // The group already exists, but a forced recovery has rolled its record back. Abandoning it
+    // would lose its items.
     if (said?.table === table) return members;
     const standing: string[] = [];
     const bear = async (member: string): Promise<void> => {
@@ -276,24 +286,34 @@ export class Placing {
     await enough(others.map(bear), () => standing.length >= needed);
     await bear(leader!);
     const range = { from: '', until: '', isEventual: false, itemsMax: 1 };
-    // Most members are enough: where much is to do, another group would come later still.
+    // Ignore a timeout. A majority of members is enough, and under load a replacement group would
+    // take even longer.
     await this.#items.range({ ...range, group: number }).catch(() => undefined);
     return standing;
   }
 
-  /** Whether a number was given out twice: what nodes hold by it is of the other record, then. */
+  /**
+   * Whether the group number was allocated twice, in which case the replicas on the nodes belong to
+   * the other record.
+   */
   #isOfAnother(id: string, number: number): boolean {
     const isHere = (group: Group): boolean => group.number === number && group.phase !== 'ended';
     return this.#all.some(({ record }) => record.id !== id && record.groups.some(isHere));
   }
 
-  /** A restore to just before a table's deletion needs its last writes, which would go with the log. */
+  /**
+   * Archives a group's log before it is dropped. A restore to just before the table's deletion
+   * needs its last writes.
+   */
   async #archive(group: number, seen: readonly (NodeStatus | undefined)[]): Promise<void> {
     const leader = this.#o.region.archive && leaderOf(seen, group);
     if (leader !== undefined) await this.#nodes.ask(leader, group, { kind: 'archive' }, askMs);
   }
 
-  /** Whoever does not answer may hold one: as long as that is one node, nobody is elected by it. */
+  /**
+   * Drops the groups on every node. One unresponsive node is tolerated: it may still hold a
+   * replica, but cannot elect a leader alone.
+   */
   async #end(
     kept: Kept,
     ending: readonly Group[],

@@ -1,8 +1,10 @@
 /**
- * What an operator has done for groups that have lost members for good. Where most are lost another node
- * copies what is left, and then the two of them go on as if that had been chosen; where most are left they
- * are told to wait no more. What must hold: nothing is forced before the copy is there, since a group needs
- * two members to lead and write.
+ * Carries out `triad recover` for groups that have permanently lost members. If a majority is lost,
+ * another node copies the surviving replica, and the two are forced to continue as if its log had
+ * been chosen. If a majority survives, its members are told to stop waiting for the lost ones.
+ *
+ * Invariant: nothing is forced before the copy is complete, because a group needs two members to
+ * elect a leader and to write.
  */
 import { realClock, sleep } from '../../world/clock.ts';
 import type { Clock } from '../../world/clock.ts';
@@ -20,7 +22,7 @@ import type { LostMembers } from './lostMembers.ts';
 import { NodeAsks } from './nodeAsks.ts';
 import type { Recovery } from './recovery.ts';
 
-/** How a recovery reaches the nodes. */
+/** The network and clock that a recovery uses, which the simulator replaces. */
 export interface RecoveryWorld {
   readonly wire: Wire;
   readonly clock: Clock;
@@ -35,13 +37,13 @@ export const realWorld = (keys?: KeyRing): RecoveryWorld => ({
 
 export interface Recovered {
   readonly group: number;
-  /** Why it was not; undefined: it was. */
+  /** The reason that the group was not recovered, or undefined if it was. */
   readonly why?: string;
 }
 
 const askMs = 10_000;
 const lookMs = 200;
-/** Copies of which none has grown for so long come to nothing. */
+/** A recovery gives up after this long without progress. */
 const stillMs = 60_000;
 /** After this long without progress, the source is checked. */
 const stalledMs = 3_000;
@@ -49,7 +51,7 @@ const groupsMax = 8;
 
 type Ask = (node: string, group: number, op: Change) => Promise<string | undefined>;
 
-/** By all groups of one recovery. */
+/** The state that all groups of one recovery share. */
 interface Shared extends RecoveryWorld {
   readonly leaseMs: number;
   readonly nodes: RegionConfig['nodes'];
@@ -70,7 +72,10 @@ export function recover(
   return each(region, world, plans, (plan, ask) => recoverOne(plan, ask, shared));
 }
 
-/** A group is recovered once it serves. */
+/**
+ * Makes each group's surviving members continue without the lost ones. A group counts as recovered
+ * once it has a serving leader.
+ */
 export async function proceedWithout(
   region: RegionConfig,
   plans: readonly LostMembers[],
@@ -85,7 +90,10 @@ export async function proceedWithout(
   return told.map((one) => (open.has(one.group) ? { ...one, why } : one));
 }
 
-/** Waits for these groups as long as more of them come to serve; gives the others. */
+/**
+ * Waits for the groups to elect leaders, for as long as more of them keep doing so. Returns the
+ * groups that still have none.
+ */
 async function leaderless(
   region: RegionConfig,
   groups: readonly number[],
@@ -140,14 +148,15 @@ async function each<Plan extends { readonly group: number }>(
 async function recoverOne(plan: Recovery, ask: Ask, shared: Shared): Promise<void> {
   const { group, from, to, out, epoch, silent, outdated } = plan;
   const { clock } = shared;
-  // The healer would retire it, but only in a group that has a leader.
+  // The healer would retire the outdated replica, but only in a group that has a leader.
   if (outdated !== undefined) await ask(to.id, group, { kind: 'retire', ...outdated });
   const replica = await copied(
     plan,
     () => ask(to.id, group, { kind: 'build', source: from }),
     shared,
   );
-  // They could repair each other's logs later, and form a second quorum.
+  // Retire the damaged replicas, which could otherwise repair each other's logs later and form a
+  // second quorum.
   for (const node of plan.damaged)
     await ask(node, group, { kind: 'retire', replica: '', epoch: 0 });
   const storage = plan.storage.filter((member) => member !== out);
@@ -158,7 +167,7 @@ async function recoverOne(plan: Recovery, ask: Ask, shared: Shared): Promise<voi
     members: plan.members.map((member) => (member === out ? replica : member)),
     storage: to.role === 'storage' ? [...storage, replica] : storage,
   };
-  // Leases of the time before may still hold.
+  // Retry for a while, because leases from before the recovery may still be valid.
   const untilMs = clock.nowMs() + 3 * shared.leaseMs;
   for (;;) {
     try {
@@ -171,7 +180,10 @@ async function recoverOne(plan: Recovery, ask: Ask, shared: Shared): Promise<voi
   }
 }
 
-/** A source that restarts may forget part of its commit, which the copy then never reaches. */
+/**
+ * Whether the source has restarted and forgotten part of its commit index, which the copy would
+ * then never reach.
+ */
 async function isOutdated({ group, commit, from }: Recovery, shared: Shared): Promise<boolean> {
   const { http } = shared.nodes.find(({ id }) => id === from)!;
   const page = (await shared.fetchPage(http, '/status').catch(() => undefined)) as
@@ -179,7 +191,10 @@ async function isOutdated({ group, commit, from }: Recovery, shared: Shared): Pr
   return page?.groups.some((each) => each.group === group && each.commit < commit) === true;
 }
 
-/** Waits until the copy has what the other one knows to be chosen; gives its name. */
+/**
+ * Waits until the copy has every slot that the source knows to be chosen. Returns the new replica's
+ * name.
+ */
 async function copied(
   plan: Recovery,
   build: () => Promise<string | undefined>,

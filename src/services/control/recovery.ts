@@ -1,7 +1,11 @@
 /**
- * What becomes of groups that have lost most of their members for good: which copy a group goes on from,
- * and where it gets another one. Pure. What must hold: a group that most members of answer is left alone;
- * one of the lost members is replaced, and the healer replaces the others once there is a leader.
+ * Plans the forced recovery of groups that have permanently lost a majority of their members: which
+ * replica a group continues from, and which node receives a second one. The functions are pure.
+ *
+ * Invariants:
+ * - A group is left alone if a majority of its members respond.
+ * - The recovery replaces only one lost member. The healer replaces the others once the group has a
+ *   leader.
  */
 import { compareBallots } from '../../protocol/replication/ballot.ts';
 import type { GroupStatus, NodeStatus } from '../node/status/nodeStatus.ts';
@@ -10,14 +14,14 @@ import { nodeOf } from '../region/replicaNames.ts';
 
 export interface Recovery {
   readonly group: number;
-  /** The node whose copy the group goes on from. */
+  /** The node whose replica the group continues from. */
   readonly from: string;
   readonly replica: string;
-  /** What is there: nothing later is, unless the archive has it. */
+  /** The last slot in that replica's log. Later slots are lost, unless the archive has them. */
   readonly slot: number;
-  /** Of that, what it knows to be chosen. */
+  /** The last slot that the replica knows to be chosen. */
   readonly commit: number;
-  /** The member whose place another replica takes. */
+  /** The lost member that the new replica replaces. */
   readonly out: string;
   readonly to: NodeEntry;
   /** An outdated or damaged replica on that node, which is retired to make way for the copy. */
@@ -27,13 +31,16 @@ export interface Recovery {
   readonly storage: readonly string[];
   /** The nodes of the lost members. */
   readonly lost: readonly string[];
-  /** Those of them that do not answer: the others have other data already. */
+  /**
+   * The lost nodes that do not respond. The other lost nodes are running, but no longer hold their
+   * member's data.
+   */
   readonly silent: readonly string[];
-  /** Those of them that still hold the member's damaged log, other than `to`. */
+  /** The lost nodes, other than `to`, that still hold their member's damaged log. */
   readonly damaged: readonly string[];
 }
 
-/** Nothing can be done of a group, and why. */
+/** A group that cannot be recovered, and the reason. */
 export interface Stuck {
   readonly group: number;
   readonly why: string;
@@ -50,7 +57,7 @@ export const noCopy = 'no replica is reachable: restore it from the archive';
 
 const isStuck = (plan: Recovery | Stuck): plan is Stuck => 'why' in plan;
 
-/** What is to be done of each group that has lost its majority. */
+/** Plans a recovery for each group that has lost its majority. */
 export function recoveries(
   region: RegionConfig,
   seen: readonly (NodeStatus | undefined)[],
@@ -113,7 +120,10 @@ function recoveryOf(
   };
 }
 
-/** No storage member is in the newest epoch. One that is behind will learn it from the log replica. */
+/**
+ * Explains why no storage member is in the newest epoch. One that is merely behind will learn the
+ * epoch from the log replica.
+ */
 function whyNoSource(
   seen: readonly (NodeStatus | undefined)[],
   { group, storage }: GroupStatus,
@@ -131,8 +141,9 @@ function whyNoSource(
 }
 
 /**
- * As in an election, the log of the latest leader, and the longest of those: a deposed leader's may be
- * long with what nobody has chosen. Where any does not tell its ballot, the one that knows most to be chosen.
+ * Chooses as an election does: the longest log among those of the latest leader, because a deposed
+ * leader's log may be long with entries that were never chosen. If any replica does not report its
+ * ballot, chooses the one with the highest commit index.
  */
 function bestOf(copies: readonly Here[]): Here | undefined {
   const allTell = copies.every(({ status }) => status.logBallot !== undefined);
@@ -142,8 +153,8 @@ function bestOf(copies: readonly Here[]): Here | undefined {
 }
 
 /**
- * A writable node that holds no surviving member. Preferred, in this order: another zone than the survivors', a
- * storage node, and a node on which nothing has to be retired first.
+ * Chooses a writable node that holds no surviving member. It prefers, in this order, a different
+ * zone from the survivors', a storage node, and a node on which nothing has to be retired first.
  */
 function placeOf(
   { nodes }: RegionConfig,

@@ -1,4 +1,4 @@
-/** How a region stands, from what its nodes say, and how it is shown to a person. */
+/** Builds a region's status from its nodes' statuses, and formats it as text for `triad status`. */
 import type { LogMode } from '../../storage/log/log.ts';
 import type { AvailabilityStatus } from '../availability/availability.ts';
 import { alarmLines, availabilityLines } from '../availability/availabilityText.ts';
@@ -22,18 +22,21 @@ export interface RegionStatus {
     readonly node: string;
     readonly zone: string;
     readonly up: boolean;
-    /** Of its log: `readOnly` where its disk is full; `down` where it does not answer. */
+    /**
+     * The mode of the node's log: `readOnly` if its disk is full, and `down` if the node does not
+     * respond.
+     */
     readonly mode: LogMode;
     readonly replicas: number;
     readonly leads: number;
-    /** What is not well with it, as it says. */
+    /** The health problems that the node reports. */
     readonly reasons: readonly string[];
     /** Absent if the node does not report it. */
     readonly disk?: Space;
   }[];
   readonly groups: readonly {
     readonly group: number;
-    /** The node whose replica leads and serves, or ''. */
+    /** The node of the serving leader, or '' if there is none. */
     readonly leader: string;
     readonly commit: number;
     /** Set if one zone holds a quorum of the members, and so can acknowledge writes alone. */
@@ -42,33 +45,33 @@ export interface RegionStatus {
       readonly node: string;
       readonly replica: string;
       readonly role: 'storage' | 'log';
-      /** `damaged`: its node is up, and what it kept of the group is not to be trusted. */
+      /** `damaged` means that the node is up, but its data for this group cannot be trusted. */
       readonly phase: GroupStatus['phase'] | 'down' | 'damaged';
-      /** It takes nothing: its disk is full. */
+      /** Whether the replica rejects writes because its disk is full. */
       readonly readOnly: boolean;
       /** Slots that the most advanced member knows to be chosen and this one does not. */
       readonly lag: number;
     }[];
-    /** Replicas that copy the group, to become members. */
+    /** The replicas that are copying the group in order to become members. */
     readonly copying: readonly {
       readonly node: string;
       readonly replica: string;
-      /** The slots it has. */
+      /** The number of slots copied so far. */
       readonly copied: number;
     }[];
   }[];
   /** See zoneWarnings.ts; absent if there are none. */
   readonly zoneWarnings?: readonly string[];
-  /** Those that have groups for themselves. */
+  /** The tables that have dedicated groups. */
   readonly tables?: readonly TableStatus[];
   /** Instances of the metadata service. */
   readonly metadata?: readonly InstanceStatus[];
   readonly availability?: AvailabilityStatus;
   /** Absent in a region without an archive. */
   readonly archive?: ArchiveStatus;
-  /** Of the scrubs that run by themselves. */
+  /** The progress and findings of the periodic scrubs. */
   readonly scrub?: ScrubStatus;
-  /** Until the certificate of the control plane ends, where it has one. */
+  /** The time until the control plane's certificate expires, if it has one. */
   readonly certificateLeftMs?: number;
 }
 
@@ -78,7 +81,7 @@ export function regionStatus(
   disks: ReadonlyMap<string, Space> = new Map(),
 ): RegionStatus {
   const at = (node: string): NodeStatus | undefined => seen.find((each) => each?.node === node);
-  // One that was to leave, and has gone, is none of the region's any more.
+  // A leaving node that has stopped responding is no longer part of the region.
   const there = region.nodes.filter(({ id, leaving }) => leaving !== true || at(id) !== undefined);
   const nodes = there.map(({ id, zone }) => {
     const { groups = [], mode = 'down', reasons: said = [], terms } = at(id) ?? {};
@@ -135,7 +138,7 @@ export function regionStatus(
   };
 }
 
-/** The members of the newest epoch that anybody tells of. */
+/** The members of the newest epoch that any replica reports. */
 function membersOf(config: GroupConfig, all: readonly GroupStatus[]): readonly Member[] {
   const newest = [...all].sort((a, b) => b.epoch - a.epoch)[0];
   if (newest === undefined || newest.epoch === 0) return config.members;
@@ -157,7 +160,7 @@ export const stateText = {
 const span = (seconds: number): string =>
   seconds < 3_600 ? `${Math.ceil(seconds / 60)} min` : `${Math.ceil(seconds / 3_600)} h`;
 
-/** How far scrubs have come, and what they found. */
+/** Formats the progress and findings of the scrubs. */
 function scrubLines({ compared, oldestSeconds, findings }: ScrubStatus, groups: number): string[] {
   const within = span(oldestSeconds);
   const come =
@@ -192,7 +195,7 @@ export function statusText(status: RegionStatus): string {
   if (ends !== undefined) unwell.push(`  the control plane: ${ends}`);
   if (unwell.length > 0) lines.push('', ...unwell);
   lines.push('', row(['group', 'leader', 'commit', 'members']));
-  // Those that somebody must look at come first.
+  // Groups without a leader need attention, so they come first.
   const order = [...groups].sort((a, b) => Number(a.leader !== '') - Number(b.leader !== ''));
   for (const { group, leader, commit, members, copying } of order.slice(0, shownMax)) {
     const shown = members.map(({ node, role, phase, readOnly, lag }) => {

@@ -1,7 +1,9 @@
 /**
- * Whether a replica that was left out of its group may pass its items on to its successor on the same
- * node, which then copies only the rest of the log. In specs/membership/Membership.tla this is a `Copy`
- * from the old replica. Pure. What must hold: the old replica's chosen log is a prefix of the group's.
+ * Decides whether a replica that was removed from its group may pass its items to its successor on
+ * the same node, which then copies only the rest of the log. In specs/membership/Membership.tla
+ * this is a `Copy` from the old replica. The functions are pure.
+ *
+ * Invariant: the old replica's chosen log is a prefix of the group's.
  */
 import { isQuorum } from '../../protocol/replication/operators.ts';
 import type { GroupStatus, NodeStatus } from '../node/status/nodeStatus.ts';
@@ -14,8 +16,9 @@ export function hasUsableItems(node: NodeStatus, old: GroupStatus, leader: Group
 }
 
 /**
- * A forced recovery can discard chosen slots, but only after a majority was lost for good. So the old
- * replica has the group's history if a majority of its last members are still in the leader's epoch.
+ * A forced recovery can discard chosen slots, but only after a majority was permanently lost. The
+ * old replica therefore shares the group's history if a majority of its last members are still in
+ * the leader's epoch.
  */
 export function sharesHistory(old: GroupStatus, current: readonly string[]): boolean {
   const witnesses = old.members.filter((member) => current.includes(member));

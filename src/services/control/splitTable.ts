@@ -11,10 +11,15 @@ import { NodeAsks } from './nodeAsks.ts';
 import { Splitter, SplitRefused } from './splitter.ts';
 import type { SplitDone } from './splitter.ts';
 
-/** With two storage nodes down most groups have no leader, so requests give up early. */
+/**
+ * With two storage nodes down, most groups have no leader, so requests use this shorter timeout.
+ */
 const hopelessMs = 2_000;
 
-/** `down`: the storage nodes that do not answer. */
+/**
+ * Converts an error to one that the operator can act on. `down` lists the storage nodes that do not
+ * respond.
+ */
 function explained(error: unknown, down: readonly string[]): unknown {
   if (error instanceof SplitRefused) return new BadConfig(error.message, { cause: error });
   if (!isUnanswered(error) || down.length === 0) return error;

@@ -1,11 +1,14 @@
 /**
- * Has groups of tables split. What must hold: a child has its number in the record of its table before its parent
- * is asked; whoever goes on with what another one began ends with the same; no read and no write waits for it.
+ * Carries out the split of a table's group; spec: specs/placement/ChildPlacement.tla.
+ *
+ * Invariants:
+ * - The child's number is in the table's record before the parent is asked to split.
+ * - A process that resumes another process's split reaches the same result.
+ * - No read or write waits for the splitter.
  *
  * The control plane records the child's number and the parent's generation first, which makes
- * splits resumable and late requests harmless. The parent keeps its members until most of the
- * child's exist. Child replicas are later moved like any others. Spec:
- * specs/placement/ChildPlacement.tla.
+ * splits resumable and late requests harmless. The parent keeps its members until a majority of the
+ * child's exist. Child replicas are later moved like any others.
  */
 import { severalText } from '../../item/change.ts';
 import { owns } from '../../protocol/split.ts';
@@ -37,13 +40,13 @@ import { ownersOf } from '../requests/placedTables.ts';
 import { sayFirst } from './firstRanges.ts';
 import type { NodeAsks } from './nodeAsks.ts';
 
-/** Of all nodes; undefined: it does not answer. */
+/** The status of every node, with undefined for a node that does not respond. */
 export type Seen = readonly (NodeStatus | undefined)[];
 
 export interface SplitterOptions {
   readonly items: ItemClient;
   readonly clock: Clock;
-  /** Of all nodes, as they are now. */
+  /** Polls all nodes for their current status. */
   readonly statuses: () => Promise<Seen>;
   readonly nodes: Pick<NodeAsks, 'ask'>;
 }
@@ -52,16 +55,16 @@ export interface SplitDone {
   readonly table: string;
   readonly group: number;
   readonly child: number;
-  /** The first place that is the child's. */
+  /** The first key hash that the child owns. */
   readonly at: string;
 }
 
-/** It cannot be done, or not now. */
+/** The split is impossible, either permanently or for now. */
 export class SplitRefused extends Error {
   override readonly name = 'SplitRefused';
 }
 
-/** What its leader tells of a group. */
+/** A group's key range, with the size and load that its leader reports. */
 export interface Loaded extends GroupLoad {
   readonly range: Range;
 }
@@ -75,17 +78,19 @@ export function leaderOf(seen: Seen, group: number): string | undefined {
   return seen.find((status) => status?.groups.some(leads))?.node;
 }
 
-/** '': it has split, or may when it is asked again. */
+/** Returns the reason for a refusal, or '' if the group has split or may do so on a retry. */
 function refusalIn(answer: Answer, seen: Seen): string {
   if (typeof answer === 'string') return '';
   if (answer.status === 'failed') return answer.value ?? 'later';
-  // A format comes into use within a moment, but not while a node is down.
+  // An unknown outcome with a reason means that the split format is not in use yet. That normally
+  // takes only a moment, but cannot happen while a node is down.
   return answer.status === 'unknown' && seen.includes(undefined) ? (answer.value ?? '') : '';
 }
 
 /**
- * Why no group splits now. Earlier versions would take a child's items for its parent's. A node whose log has damage
- * does not know which numbers it has borne: it would bear no child.
+ * Returns the reason that no group can split now, if there is one. Earlier versions would mistake a
+ * child's items for its parent's. A node with a damaged log does not know which group numbers it
+ * has used, so it would refuse to create a child.
  */
 export function whyNone(
   seen: readonly (Pick<NodeStatus, 'node' | 'mode' | 'terms'> | undefined)[],
@@ -99,7 +104,7 @@ export function whyNone(
   return `the log of ${those(damaged)} is damaged: try again once triad status shows no damage`;
 }
 
-/** With less it does not matter where the middle is. */
+/** A group below this size that reports no middle key is split in the middle of its key range. */
 const littleBytes = 1 << 20;
 const triesMs = 20_000;
 const againMs = 100;
@@ -116,8 +121,9 @@ export class Splitter {
   }
 
   /**
-   * `at`: a place; undefined: the middle of the table's largest group. `lately`: what the nodes have just told;
-   * each look at them waits for those that are silent.
+   * Splits at the key hash `at`, which defaults to the middle of the table's largest group. Pass
+   * recent statuses as `lately` to avoid another poll, since each poll waits for unresponsive
+   * nodes.
    */
   async split(name: string, at?: string, lately?: Seen): Promise<SplitDone> {
     const record = (await this.#metadata.find()) ? await this.#tables.find(name) : undefined;
@@ -136,7 +142,7 @@ export class Splitter {
     if (largest === undefined) {
       if (this.#o.clock.nowMs() > untilMs)
         throw new SplitRefused("none of the table's groups has a reachable leader");
-      // One may be elected just now.
+      // An election may be in progress.
       await sleep(this.#o.clock, againMs);
       return this.#splitLargest(record, await this.#o.statuses(), untilMs);
     }
@@ -153,13 +159,16 @@ export class Splitter {
     return this.#o.statuses();
   }
 
-  /** Of a group as it was measured: not where somebody else has split it since. */
+  /** Splits a group, unless another process has split it since it was measured. */
   async splitMeasured(record: PlacedRecord, measured: Range, at: string): Promise<SplitDone> {
     await this.#metadata.find();
     return this.#splitAt(record, { at, measured }, await this.statuses());
   }
 
-  /** A group without a leader is not asked: that would take as long as a client waits. */
+  /**
+   * Whether the group that owns a key hash has a leader. A request to a group without one would
+   * block until the client's timeout.
+   */
   #isLed({ id, parts = [], owners }: PlacedRecord, place: string, seen: Seen): boolean {
     const { items } = this.#o;
     items.place([id], parts, owners);
@@ -180,7 +189,7 @@ export class Splitter {
     return ranges;
   }
 
-  /** Of each group of a table; without those that nobody leads now. */
+  /** Measures each group of a table, except those that have no leader at present. */
   async loads(record: PlacedRecord, enough: number, seen: Seen): Promise<Loaded[]> {
     this.#checkAll(seen);
     const ranges = await this.#ledRanges(record, seen);
@@ -195,7 +204,10 @@ export class Splitter {
     return (await Promise.all(found)).flat();
   }
 
-  /** Splits that were begun, and not ended: whoever did may be gone. `seen`: those without a leader there wait. */
+  /**
+   * Finishes splits that were started but not completed, since the process that started them may
+   * have exited. If `seen` is given, skips groups that have no leader in it.
+   */
   async goOn(record: PlacedRecord, seen?: Seen): Promise<void> {
     const state = await this.#metadata.placements.find(record.id);
     for (const open of state === undefined ? [] : openChildren(state)) {
@@ -223,7 +235,7 @@ export class Splitter {
     return this.#finish(record, { range, child, at });
   }
 
-  /** What the group says of itself that has a place now. */
+  /** Reads the key range of the group that currently owns a key hash. */
   async #rangeAt({ id, parts = [], owners }: PlacedRecord, place: string): Promise<Range> {
     const { items } = this.#o;
     items.place([id], parts, owners);
@@ -239,7 +251,10 @@ export class Splitter {
     }
   }
 
-  /** Groups of earlier versions do not say which places they have: those of their table's record. */
+  /**
+   * Groups that earlier versions created do not store their key range, so write it from the table's
+   * record.
+   */
   async #describe(table: string, parts: PlacedRecord['parts'], group: number): Promise<void> {
     const own = ownersOf(parts ?? []).find((each) => each.group === group);
     if (own === undefined) throw new SplitRefused(`group ${group} did not report its contents`);
@@ -251,7 +266,8 @@ export class Splitter {
     const all = seen.flatMap((status) => status?.groups ?? []);
     const [newest] = all.filter((each) => each.group === group).sort((a, b) => b.epoch - a.epoch);
     const { members = [], storage = [] } = newest ?? {};
-    // Its leader would say so, too: but by then a number and a generation are used up.
+    // The leader would also refuse, but only after a group number and a generation had been used
+    // up.
     if (storage.length < members.length)
       throw new SplitRefused(`group ${group} cannot split: ${copyMissing}`);
     const { placements } = this.#metadata;
@@ -275,9 +291,9 @@ export class Splitter {
   ): Promise<SplitDone> {
     const { placements } = this.#metadata;
     const after = await this.#asked(range, child, at).catch(async (error: unknown) => {
-      // Until then it may come.
+      // Unless the split was refused, it may still happen.
       if (!(error instanceof SplitRefused)) throw error;
-      // It came, and its parent has split once more since.
+      // The split may have happened after all, if the parent has split again since.
       const now = await this.#rangeAt(record, at);
       if (now.group === child) return now;
       await placements.change(record.id, (state) => childIsRefused(state, child));
@@ -287,15 +303,15 @@ export class Splitter {
     return { table: record.name, group: range.group, child, at };
   }
 
-  /** `range`: of the child, or of its parent. */
+  /** Records a completed split. `range` is either the child's or the parent's. */
   async #born({ id, name }: PlacedRecord, child: number, range: Range): Promise<void> {
     this.#o.items.learn(range);
     await this.#tables.learn(name, range);
-    // Last: after this nobody goes on with it.
+    // This comes last, because no process resumes the split afterwards.
     await this.#metadata.placements.change(id, (state) => childIsBorn(state, child));
   }
 
-  /** Until it is known whether it has split; gives what the parent says of itself then. */
+  /** Asks the parent to split until the outcome is known, and returns the parent's new range. */
   async #asked({ group, generation }: Range, child: number, at: string): Promise<Range> {
     const { items, clock, nodes, statuses } = this.#o;
     const untilMs = clock.nowMs() + triesMs;
@@ -305,7 +321,7 @@ export class Splitter {
       const range = readRange(text);
       const outcome = splitOutcome(range, child, generation);
       if (outcome === 'born') return range;
-      // What was asked for before cannot be chosen any more.
+      // The generation has changed, so no earlier request for this split can still be chosen.
       if (outcome === 'over') {
         const why = refused === '' ? 'has split already' : `cannot split: ${refused}`;
         throw new SplitRefused(`group ${group} ${why}`);
@@ -316,7 +332,8 @@ export class Splitter {
             'split may still happen; see triad status',
         );
       if (refused !== '') {
-        // It may have been asked before, or by others, and do it yet: not in another generation.
+        // An earlier request, or another process's, could still take effect. Advance the generation
+        // to fence it off.
         const value = rangeText({ ...range, generation: generation + 1 });
         await items.change(rangeKey, severalText({ expected: text, value, also: [] }), group);
         continue;

@@ -1,6 +1,9 @@
 /**
- * Groups of tables split by themselves, once they have too much, or too much is asked of them. What must hold: a
- * split that somebody began is brought to its end, also where he has gone; a group that cannot split stays as it is.
+ * Splits the groups of tables automatically when they grow too large or receive too much traffic.
+ *
+ * Invariants:
+ * - A split that has started is completed, even if the process that started it has exited.
+ * - A group that cannot split is left unchanged.
  */
 import type { Logger } from 'pino';
 import type { Clock, Timer } from '../../world/clock.ts';
@@ -17,16 +20,19 @@ export interface SplittingOptions {
   readonly splitter: Splitter;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** A group that has so much splits. */
+  /** The size in bytes at which a group splits. */
   readonly enough: number;
 }
 
-/** As AWS has it. */
+/** DynamoDB's partition size limit. */
 export const usualSplitBytes = 10 * 2 ** 30;
 const lookMs = 5_000;
-/** So many times as long as a look takes nothing is asked of anybody. */
+/** The pause after a pass is this many times as long as the pass took. */
 const restShare = 9;
-/** A look that waits for a silent node, or group, has cost nothing meanwhile. */
+/**
+ * Caps the pause, because a pass that merely waited for an unresponsive node or group caused no
+ * load.
+ */
 const restMsMax = 30_000;
 
 export class Splitting {
@@ -37,12 +43,12 @@ export class Splitting {
   #timer: Timer | undefined;
   #last: Promise<void> = Promise.resolve();
   #isTroubled = false;
-  /** Since the tables were read. */
+  /** Whether a group has split since the table records were last read. */
   #hasSplit = false;
   #closed = false;
   /** The last measured size of each partition, by table ID and group. */
   readonly #bytes = new Map<string, Map<number, number>>();
-  /** As they were when they were looked at last. */
+  /** The table records as they were last read. */
   tables: readonly PlacedRecord[] = [];
 
   constructor(o: SplittingOptions) {
@@ -72,7 +78,7 @@ export class Splitting {
     });
   }
 
-  /** What takes several looks is written to the log once. */
+  /** Logs only the first of several consecutive failures. */
   #failed(err: unknown): void {
     if (this.#closed || this.#isTroubled) return;
     this.#isTroubled = true;
@@ -94,16 +100,17 @@ export class Splitting {
     await this.#read();
     const placed = this.tables.filter(({ status, parts }) => status === 'ACTIVE' && parts);
     if (placed.length === 0) return;
-    // Once for all: it waits for each node that is silent.
+    // Poll once for all tables, because a poll waits for every unresponsive node.
     const seen = await this.#o.splitter.statuses();
-    // A table, or a group, that has no leader keeps no other from splitting.
+    // A table or group without a leader must not prevent the others from splitting.
     const errors: unknown[] = [];
     const failed = (error: unknown): unknown => error instanceof SplitRefused || errors.push(error);
     for (const table of placed) {
       if (this.#closed) return;
       await this.#splitWhere(table, seen, failed).catch(failed);
     }
-    // Operators are shown them, and the rest after a look that has split is long.
+    // Refresh the records now, because operators see them and a pass that has split is followed by
+    // a long pause.
     if (this.#hasSplit) await this.#read();
     if (errors.length > 0) throw errors[0];
   }

@@ -1,10 +1,12 @@
-/** How full the nodes' disks are and how far the archive has come, for the status and the page. */
+/**
+ * Reports the nodes' disk usage and the archive's lag, for `triad status` and the operators' page.
+ */
 import type { Space } from '../../world/freeSpace.ts';
 
 export interface ArchiveStatus {
   /** The archive holds every write acknowledged before this time. Absent until the control plane has confirmed one. */
   readonly throughMs?: number;
-  /** Since that time, or else since the control plane started. */
+  /** Seconds since `throughMs` or, without it, since the control plane started. */
   readonly lagSeconds: number;
 }
 
@@ -35,7 +37,7 @@ export function archiveText(archive: ArchiveStatus): string {
 
 const units = ['MB', 'GB', 'TB', 'PB'];
 
-/** In decimal units. Sizes are estimates, so nothing below a megabyte is shown. */
+/** Uses decimal units. Sizes are estimates, so anything below a megabyte is shown as "< 1 MB". */
 export function sizeText(bytes: number): string {
   if (bytes < 1e6) return '< 1 MB';
   const step = Math.min(units.length - 1, Math.floor(Math.log10(bytes / 1e6) / 3));

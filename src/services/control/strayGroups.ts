@@ -1,10 +1,12 @@
 /**
- * Groups that nodes hold and no record wants. Most are left over from a deleted table: their node was away, or they
- * came late. But after a forced recovery the records themselves may be older than the groups. What must hold: nothing
- * of a table that is there is dropped, nor a group that most of its members hold.
+ * Handles stray groups, which nodes hold but no table record lists as live. Most are left over from
+ * a deleted table, because their node was down or their creation arrived late. After a forced
+ * recovery, however, the records themselves may be older than the groups.
  *
- * A group that cannot name its table is dropped only when every node responds and no other unlisted
- * group may be alive.
+ * Invariants:
+ * - No group of an existing table is dropped, nor any group that a majority of its members hold.
+ * - A group that cannot name its table is dropped only when every node responds and no other
+ *   unlisted group may be alive.
  */
 import type { Logger } from 'pino';
 import { reserve } from '../../protocol/placement.ts';
@@ -24,7 +26,7 @@ type Seen = readonly (NodeStatus | undefined)[];
 
 export interface StrayGroupsOptions {
   readonly nodes: Pick<NodeAsks, 'ask' | 'rangeText'>;
-  /** Of tables. */
+  /** The placement records of the tables. */
   readonly placements: Pick<Placements, 'change'>;
   readonly logger: Pick<Logger, 'warn' | 'error'>;
 }
@@ -34,27 +36,33 @@ interface Copy {
   readonly status: GroupStatus;
 }
 
-/** Null: it does not say, as remains and members in doubt never do. Undefined: a node that might tell is silent. */
+/**
+ * A group's key range according to its replicas. Null if they report none, as damaged remains and
+ * members in doubt never do. Undefined if a node that might know it does not respond.
+ */
 type Said = Range | null | undefined;
 
 interface Stray {
   readonly number: number;
-  /** That of the newest epoch first. */
+  /** Sorted with the newest epoch first. */
   readonly copies: readonly Copy[];
-  /** The nodes that keep something damaged of it, and no replica. */
+  /** The nodes that hold damaged remains of the group, but no replica. */
   readonly remains: readonly string[];
   readonly range: Said;
-  /** Of the table that it names. */
+  /** The record of the table that `range` names. */
   readonly record: Placement | undefined;
-  /** A record says that it is to go. */
+  /** Whether a record says that the group must be dropped. */
   readonly isEnded: boolean;
 }
 
 const dropMs = 1_000;
-/** At the first look the nodes may have been seen before a deletion, and the records after it. */
+/**
+ * A stray is logged only in its second pass: in the first, the nodes may have been polled before a
+ * deletion and the records read after it.
+ */
 const toldAfterLooks = 2;
 
-/** Also those that are in doubt for long. */
+/** Includes the replicas that have been in doubt for too long. */
 const replicasOf = (status: NodeStatus | undefined): readonly GroupStatus[] =>
   status?.overdue === undefined ? (status?.groups ?? []) : [...status.groups, ...status.overdue];
 
@@ -69,9 +77,12 @@ function copiesOf(seen: Seen, number: number): readonly Copy[] {
 const isDamaged = ({ number, remains }: Stray, seen: Seen): boolean =>
   remains.length > 0 || seen.some((each) => each?.overdue?.some(({ group }) => group === number));
 
-/** A group ends only once most of its members have dropped it. */
+/**
+ * Whether a majority of the members still hold the group. A group counts as dropped only once a
+ * majority have dropped it.
+ */
 function hasMostMembers({ copies, remains }: Stray): boolean {
-  // Remains do not tell who its members are, and a copy may know those of an earlier epoch alone.
+  // Damaged remains do not list the members, and a replica may only know those of an earlier epoch.
   if (isQuorum(remains.length, membersOfGroup)) return true;
   const { epoch = 0, members = [] } = copies[0]?.status ?? {};
   const isLeft = (member: string): boolean =>
@@ -81,8 +92,9 @@ function hasMostMembers({ copies, remains }: Stray): boolean {
 }
 
 /**
- * Whether it may be the last copy of a group that was made just before the other members' disks were lost. The first
- * members of a group that did not split from another one are named by their disks: one that is there has dropped it.
+ * Whether this may be the last replica of a group that was created just before the other members'
+ * disks were lost. The initial members of a group that did not come from a split are named after
+ * their disks, so a disk that is present without its replica has dropped the group.
  */
 function mayBeLastCopy({ copies, remains, range }: Stray, seen: Seen): boolean {
   const { epoch, members } = copies[0]!.status;
@@ -98,7 +110,10 @@ function mayBeAlive(stray: Stray, seen: Seen): boolean {
   return hasMostMembers(stray) || (stray.copies.length > 0 && mayBeLastCopy(stray, seen));
 }
 
-/** One that names no table may be of the same as any that is alive, and a silent node may know whose it is. */
+/**
+ * A stray that names no table may belong to the same table as any live stray, and an unresponsive
+ * node may know which table that is.
+ */
 function mayBeOfLivingTable({ range }: Stray, alive: readonly Stray[], seen: Seen): boolean {
   if (!range) return alive.length > 0 || seen.includes(undefined);
   return alive.some((other) => other.range?.table === range.table);
@@ -106,14 +121,20 @@ function mayBeOfLivingTable({ range }: Stray, alive: readonly Stray[], seen: See
 
 export class StrayGroups {
   readonly #o: StrayGroupsOptions;
-  /** Of those that are kept without a record: at how many looks in a row. */
+  /**
+   * For each group that is retained without a record, the number of consecutive passes that have
+   * found it.
+   */
   #looks: ReadonlyMap<number, number> = new Map();
 
   constructor(o: StrayGroupsOptions) {
     this.#o = o;
   }
 
-  /** A group says which places it has from when its table was first active. */
+  /**
+   * Reads a group's key range from its replicas. A group stores its range from the time its table
+   * first becomes active.
+   */
   async rangeOf(number: number, seen: Seen): Promise<Said> {
     let isSilent = false;
     for (const { node } of copiesOf(seen, number)) {
@@ -125,8 +146,8 @@ export class StrayGroups {
   }
 
   /**
-   * Each is dropped, written into the record of its table, or kept. `seen` is older than the records, and without
-   * the nodes that have left.
+   * Drops each stray, restores it to its table's record, or retains it. `seen` must have been
+   * polled before the records were read, and must omit the nodes that have left.
    */
   async seeTo(records: readonly Placement[], seen: Seen): Promise<void> {
     const strays = await this.#find(records, seen);
@@ -136,7 +157,8 @@ export class StrayGroups {
     await Promise.all(strays.filter((stray) => !isKept(stray)).map((stray) => this.#drop(stray)));
     const unrecorded: Stray[] = [];
     for (const stray of alive) if (!(await this.#record(stray, seen))) unrecorded.push(stray);
-    // They keep their nodes in quarantine. While a node is silent, that is what is amiss.
+    // Also report damaged strays, because they keep their nodes in quarantine. While a node is
+    // unresponsive, that node is the real problem.
     const damaged = seen.includes(undefined)
       ? []
       : strays.filter((stray) => stray.range === null && isDamaged(stray, seen) && isKept(stray));
@@ -165,14 +187,17 @@ export class StrayGroups {
     await Promise.all(holders.map((node) => nodes.ask(node, number, { kind: 'drop' }, dropMs)));
   }
 
-  /** It is reserved anew: who makes tables, or ends splits, then finds that it is there. False: that cannot be. */
+  /**
+   * Reserves the group in its table's record again, so that table creation or split completion then
+   * finds that it exists. Returns false if that is not possible.
+   */
   async #record({ number, copies, range, record: table }: Stray, seen: Seen): Promise<boolean> {
     if (table === undefined || !range) return false;
     const isChild = range.base !== undefined;
     if (isChild && !(await this.#isNext(range, table, seen))) return false;
     const group = { number, from: range.from, members: copies[0]!.status.members };
     const after = await this.#o.placements.change(table.id, (now) =>
-      // In no generation of a parent: none is ever asked to make it once more.
+      // Generation 0 matches no parent, so no parent is ever asked to create the child again.
       isChild ? reserveChild(now, { ...group, generation: 0 }) : reserve(now, group),
     );
     if (after === undefined) return false;
@@ -183,7 +208,10 @@ export class StrayGroups {
     return true;
   }
 
-  /** Whether the group before it sends clients on to it: that one may have lost the split, too. */
+  /**
+   * Whether the preceding group redirects clients to this child. That group may also have lost the
+   * split.
+   */
   async #isNext(child: Range, { groups }: Placement, seen: Seen): Promise<boolean> {
     const [before] = groups
       .filter(({ phase, from }) => (phase === 'made' || phase === 'making') && from <= child.from)

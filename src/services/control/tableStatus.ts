@@ -1,4 +1,7 @@
-/** Where the tables of a region stand, and what the metadata service knows of that, for `triad status`. */
+/**
+ * Reports the placement of a region's tables and the state of its metadata service, for `triad
+ * status`.
+ */
 import type { MetadataStatus } from '../metadata/metadataProcess.ts';
 import type { PlacedRecord } from '../metadata/tableRecords.ts';
 import type { RegionConfig } from '../region/regionConfig.ts';
@@ -7,22 +10,24 @@ import { ownersOf } from '../requests/placedTables.ts';
 
 export interface TableStatus {
   readonly table: string;
-  /** As AWS calls it. */
+  /** DynamoDB's `TableStatus`, such as ACTIVE. */
   readonly status: string;
-  /** So many of its groups are splitting. */
+  /** The number of the table's groups that are splitting. */
   readonly splits: number;
   /** The approximate size of one copy on disk. Absent until every partition has been measured. */
   readonly bytes?: number;
-  /** In the order of their places: `from` on, and before the next one's. */
+  /**
+   * In key hash order. Each partition starts at its `from` and ends before the next partition's.
+   */
   readonly partitions: readonly {
     readonly group: number;
     readonly from: string;
-    /** The node that leads and serves, or ''. */
+    /** The node of the serving leader, or '' if there is none. */
     readonly leader: string;
   }[];
 }
 
-/** An instance that does not answer has no more than its name. */
+/** An instance that does not respond has only `node` and `up`. */
 export type InstanceStatus = { readonly node: string; readonly up: boolean } & Partial<
   Omit<MetadataStatus, 'node'>
 >;
@@ -44,7 +49,7 @@ export const tableStatuses = (
     return { table: name, status, partitions, splits: splitsOf(id), ...size };
   });
 
-/** Of all instances, as far as they answer. */
+/** Polls all instances of the metadata service. */
 export const instanceStatuses = (
   { metadata = [] }: RegionConfig,
   ask: (http: Address, path: string) => Promise<unknown>,
@@ -63,7 +68,7 @@ const width = 10;
 const row = (cells: readonly string[]): string =>
   `  ${cells.map((cell, i) => (i < cells.length - 1 ? cell.padEnd(width) : cell)).join('')}`;
 
-/** How many partitions each node leads. */
+/** Formats how many partitions each node leads. */
 function ledBy({ partitions }: TableStatus): string {
   const counts = new Map<string, number>();
   for (const { leader } of partitions)
@@ -87,7 +92,10 @@ export function tableLines(tables: readonly TableStatus[]): readonly string[] {
 
 const kilobytes = (bytes: number): string => `${Math.ceil(bytes / 1_024)} KB`;
 
-/** One that has heard less than the others is told it within moments. */
+/**
+ * Formats the metadata instances. Their partition counts may differ briefly, until a lagging
+ * instance catches up.
+ */
 export function instanceLines(instances: readonly InstanceStatus[]): readonly string[] {
   if (instances.length === 0) return [];
   const shown = instances.map(({ node, up, partitions = 0, bytes = 0, asked = 0 }) =>

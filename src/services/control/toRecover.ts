@@ -1,4 +1,4 @@
-/** What `triad recover` finds to do. Pure. */
+/** Determines the work that `triad recover` has to do. The function is pure. */
 import { withPlaced } from '../node/status/nodeStatus.ts';
 import type { NodeStatus } from '../node/status/nodeStatus.ts';
 import type { RegionConfig } from '../region/regionConfig.ts';
@@ -7,10 +7,13 @@ import type { LostMembers } from './lostMembers.ts';
 import { recoveries } from './recovery.ts';
 import type { Recovery, Stuck } from './recovery.ts';
 
-/** Of each group that cannot go on by itself, one of the three. */
+/** Each group that cannot make progress by itself is in exactly one of these lists. */
 export interface ToRecover {
+  /** Groups that have lost their majority and can be forced to continue. */
   readonly plans: readonly Recovery[];
+  /** Groups whose members are in doubt and are waiting for a lost member. */
   readonly waiting: readonly LostMembers[];
+  /** Groups that cannot be recovered now. */
   readonly stuck: readonly Stuck[];
 }
 
@@ -18,8 +21,9 @@ const notYet =
   'groups with a truncated log must be recovered first: run triad recover again afterwards';
 
 /**
- * Nothing is forced while any group waits in doubt: a member of what has split from it may begin only once
- * that one serves, and until then it looks lost with all that it has.
+ * Plans no forced recovery while any group is waiting in doubt. A member of a child that split from
+ * such a group may only be created once the parent serves, and until then the child looks lost,
+ * with all its data.
  */
 export function toRecover(
   config: RegionConfig,

@@ -1,9 +1,11 @@
-/** What tables consume, as it is shown to a person. */
+/** Formats the consumption of tables as text, for `triad top` and `triad status`. */
 import type { ConsumersPage, Used } from './consumers.ts';
 
 const nameLength = 32;
 const columnLength = 12;
-/** Of one table; the others are hardly warmer than the last. */
+/**
+ * The number of partitions shown for each table. The rest are no hotter than the last one shown.
+ */
 const partitionsShown = 4;
 
 const shown = (number: number): string =>
@@ -15,10 +17,10 @@ const row = (name: string, cells: readonly string[]): string =>
 const usedRow = (name: string, { read, write, throttled }: Used): string =>
   row(name, [read, write, throttled].map(shown));
 
-/** Of a region that has more of them `triad top` tells. */
+/** The number of tables that `triad status` shows. `triad top` lists them all. */
 const busiestShown = 5;
 
-/** For `triad status`; nothing where nothing was consumed lately. */
+/** The section for `triad status`, which is empty if nothing was consumed recently. */
 export function busiestText({ tables }: ConsumersPage): string {
   const busy = tables.filter(({ read, write, throttled }) => read + write + throttled > 0);
   if (busy.length === 0) return '';

@@ -1,4 +1,7 @@
-/** What operators must know about zones: groups that one zone could lose, and members that cannot be replaced. */
+/**
+ * Warns operators about groups that could lose writes with a single zone, and about members that
+ * cannot be replaced without causing that.
+ */
 import { keepsSpread } from '../../protocol/membership/zones.ts';
 import { zoneOfNode } from '../region/nodeZones.ts';
 import type { NodeEntry } from '../region/regionConfig.ts';
@@ -16,7 +19,7 @@ function groupsText(numbers: readonly number[]): string {
   return `${numbers.length === 1 ? 'group' : 'groups'} ${numbers.slice(0, namedMax).join(', ')}${more}`;
 }
 
-/** The numbers of the groups under each key that `keysOf` gives them. */
+/** Collects the group numbers under each key that `keysOf` returns. */
 function byKey(
   groups: readonly Group[],
   keysOf: (group: Group) => readonly string[],
@@ -34,7 +37,10 @@ function byKey(
 export function zoneWarnings(nodes: readonly NodeEntry[], groups: readonly Group[]): string[] {
   const zoneOf = zoneOfNode(nodes);
   const staying = nodes.filter(({ leaving }) => leaving !== true);
-  /** Nodes whose member has to go, while every node that could take it is in the wrong zone. */
+  /**
+   * Returns the nodes whose member must be replaced, although every node that could host it is in
+   * the wrong zone.
+   */
   const blocked = ({ members }: Group): readonly string[] => {
     const held = members.map(({ node }) => node);
     return members.flatMap(({ node, phase }) => {

@@ -1,4 +1,7 @@
-/** Availability over time, as endpoints, canaries and clients have seen it, one below the other. */
+/**
+ * The page's availability section: one timeline each for the endpoints, the canaries and the
+ * clients.
+ */
 import { serviceWindows } from '../../availability/availability.ts';
 import type { AvailabilityStatus, Figures } from '../../availability/availability.ts';
 import { availabilityMin } from '../../availability/alarms.ts';
@@ -10,7 +13,9 @@ import { markup } from './markup.ts';
 import type { Markup } from './markup.ts';
 import { alarmItem } from './summarySection.ts';
 
-/** Windows that are shown: the fewest that hold all there is. */
+/**
+ * The possible numbers of windows to show. The page uses the smallest one that covers all the data.
+ */
 const lengths = [24, 72, 144, serviceWindows];
 const windowsAnHour = 3_600_000 / windowMs;
 const ticks = 4;

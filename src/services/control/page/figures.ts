@@ -1,4 +1,7 @@
-/** Numbers, times and shares as the page writes and draws them. */
+/**
+ * Formats numbers, times and availability figures for the operators' page, and draws its bar
+ * charts.
+ */
 import { availabilityMin } from '../../availability/alarms.ts';
 import { availabilityOf, percent } from '../../availability/counts.ts';
 import type { Count } from '../../availability/counts.ts';
@@ -17,7 +20,7 @@ export function amount(number: number): string {
 export const counted = (number: number, thing: string): string =>
   `${amount(number)} ${thing}${number === 1 ? '' : 's'}`;
 
-/** In UTC, as logs have it. */
+/** Formats HH:MM in UTC, the time zone of the logs. */
 export const timeOf = (ms: number): string => new Date(ms).toISOString().slice(11, 16);
 
 export function toneOf(count: Count | undefined): Tone {
@@ -36,10 +39,13 @@ export const badge = (tone: Tone | 'busy', text: string): Markup =>
   markup`<span class="badge ${tone}">${text}</span>`;
 
 interface Bars {
-  /** The last one is that of now. */
+  /** The last window is the current one. */
   readonly windows: readonly (Count | undefined)[];
   readonly nowMs: number;
-  /** Each is as high as its requests are many; else all are alike. */
+  /**
+   * Whether a bar's height is proportional to its number of requests. Otherwise all bars have full
+   * height.
+   */
   readonly isScaled?: boolean;
 }
 
@@ -47,7 +53,7 @@ const barHeight = 100;
 /** A window with few requests must still show its colour. */
 const barHeightMin = 12;
 
-/** A bar for each window, in the colour of its availability. */
+/** Draws a bar for each window, coloured by its availability. */
 export function bars({ windows, nowMs, isScaled = false }: Bars): Markup {
   const most = Math.max(1, ...windows.map((count) => count?.requests ?? 0));
   const firstMs = (Math.floor(nowMs / windowMs) - windows.length + 1) * windowMs;

@@ -1,11 +1,14 @@
 /**
- * HTML from templates whose holes are escaped, unless another template has made them. What must hold: no name and no
- * message becomes an element or an attribute; attributes stand within double quotes.
+ * A tagged template for HTML. It escapes every interpolated value, except the result of another
+ * such template.
+ *
+ * Invariant: no name or message can become an element or an attribute. Templates must put attribute
+ * values in double quotes.
  */
 export class Markup {
   readonly text: string;
 
-  /** Of text that this program has written itself. */
+  /** `text` is not escaped, so it must be trusted text that this program wrote. */
   constructor(text: string) {
     this.text = text;
   }

@@ -1,6 +1,8 @@
 /**
- * The page for operators: a region at one look. What must hold: it is one answer, asks nobody but the process that
- * gave it, and runs no script but its own.
+ * Renders the operators' page, which shows a whole region at a glance.
+ *
+ * Invariants: the page is a single response, contacts only the process that served it, and runs no
+ * script but its own.
  */
 import { hash } from 'node:crypto';
 import type { Page } from '../../region/httpServer.ts';
@@ -24,11 +26,11 @@ const policy = [
   "base-uri 'none'",
 ].join('; ');
 
-/** Three copies. */
+/** The logo: three dots for three replicas. */
 const sign = markup`<circle cx="12" cy="6" r="4.6"/><circle cx="5.5" cy="17.3" r="4.6"/><circle cx="18.5" cy="17.3" r="4.6"/>`;
 const iconColours = { good: '#4cb782', warn: '#f2ac2e', bad: '#e5484d', quiet: '#939cab' };
 
-/** Its tab shows by its colour how things stand. */
+/** The favicon, whose colour shows the region's health in the browser tab. */
 function iconOf(tone: keyof typeof iconColours): string {
   const icon = markup`<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 24 24" fill="${iconColours[tone]}">${sign}</svg>`;
   return `data:image/svg+xml,${encodeURIComponent(icon.text)}`;

@@ -1,19 +1,21 @@
 /**
- * All that the operators' page shows. What must hold: it is there in moments on the worst day too, and costs the
- * nodes the same however many look at it.
+ * Gathers and caches the data that the operators' page shows.
+ *
+ * Invariants: the overview is available quickly even during an outage, and the load on the nodes
+ * does not depend on the number of viewers.
  */
 import type { Clock } from '../../../world/clock.ts';
 import type { AvailabilityStatus } from '../../availability/availability.ts';
 import type { ConsumersPage, TableUse } from '../consumers.ts';
 import type { RegionStatus } from '../regionStatus.ts';
 
-/** Where the control plane tells it as JSON. */
+/** The path at which the control plane serves the overview as JSON. */
 export const overviewPage = '/overview';
 
 export interface Overview extends RegionStatus {
-  /** With its windows. */
+  /** Includes the history of five-minute windows. */
   readonly availability: AvailabilityStatus;
-  /** Undefined: it was not told in time. */
+  /** Each table's consumption, or undefined if it was not reported in time. */
   readonly uses?: readonly TableUse[] | undefined;
 }
 
@@ -30,9 +32,12 @@ const usesMs = 1_000;
 export class Overviews {
   readonly #o: OverviewsOptions;
   #kept: { readonly overview: Promise<Overview>; readonly untilMs: number } | undefined;
-  /** Under way: without a leader for the names of tables it takes long. */
+  /**
+   * The pending request for consumption. It is slow if the group that stores table names has no
+   * leader.
+   */
   #asked: Promise<Overview['uses']> | undefined;
-  /** What came too late for one look does for the next. */
+  /** The last result. One that arrives too late for an overview is used for the next. */
   #last: Overview['uses'];
 
   constructor(o: OverviewsOptions) {

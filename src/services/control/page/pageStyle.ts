@@ -1,4 +1,7 @@
-/** The look of the page: blue for load, green, amber and red for verdicts alone; light and dark, wide and narrow. */
+/**
+ * The page's stylesheet, with light and dark themes and wide and narrow layouts. Blue shows load,
+ * while green, amber and red are reserved for health.
+ */
 const colours = `
 :root{color-scheme:light dark;--paper:#f6f7f9;--card:#fff;--ink:#14181f;--muted:#626b78;--line:#e3e6eb;--faint:#eceef2;
 --good:#17753f;--good-fill:#4cb782;--good-soft:#e4f5ec;--warn:#935b00;--warn-fill:#f2ac2e;--warn-soft:#fdf2dc;

@@ -1,4 +1,7 @@
-/** The top of the page: whether all is well, what is not, and the region in a few numbers. */
+/**
+ * The page's top section: the overall health, any alarms and warnings, and the region's key
+ * figures.
+ */
 import type { Alarm } from '../../availability/alarms.ts';
 import { span } from '../../availability/availabilityText.ts';
 import { percent } from '../../availability/counts.ts';
@@ -16,7 +19,7 @@ const shownMax = 8;
 
 const capital = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 
-/** What is not well, though no customer may have noticed. */
+/** Returns warnings about problems that clients may not have noticed yet. */
 function noticesOf(overview: Overview): readonly string[] {
   const { nodes, groups, metadata = [], scrub, archive, certificateLeftMs } = overview;
   const leaderless = groups.filter(({ leader }) => leader === '').length;

@@ -1,4 +1,7 @@
-/** Each table with all that is known of it: where it stands, what it consumes, how it is served. */
+/**
+ * Combines each table's placement, consumption and availability into one row for the operators'
+ * page.
+ */
 import { placeLetters } from '../../../storage/placement.ts';
 import type { Seen } from '../../availability/availability.ts';
 import { together } from '../../availability/counts.ts';
@@ -10,7 +13,7 @@ import type { Overview } from './overview.ts';
 export interface PartitionRow extends Used {
   readonly group: number;
   readonly leader: string;
-  /** Where its places begin and end among all, from 0 to 1. */
+  /** The start and end of the partition's key range, as fractions of the key hash space. */
   readonly from: number;
   readonly until: number;
 }
@@ -24,7 +27,7 @@ export interface TableRow extends Used, Seen {
   readonly partitions: readonly PartitionRow[];
 }
 
-/** Of all places, those before it. */
+/** Converts a key hash to its position in the key hash space, from 0 to 1. */
 const shareOf = (place: string): number =>
   [...place].reduceRight(
     (rest, letter) => (placeLetters.indexOf(letter) + rest) / placeLetters.length,
@@ -47,7 +50,10 @@ function partitionRows(
   });
 }
 
-/** By powers of ten: rows that changed places at every look could not be read. */
+/**
+ * The order of magnitude of the consumption. Sorting by exact values would reorder the rows on
+ * every refresh.
+ */
 const sizeOf = ({ read, write }: Used): number => Math.ceil(Math.log10(1 + read + write));
 
 const troubleOf = ({ isAlarmed, partitions, throttled }: TableRow): number =>
@@ -55,7 +61,10 @@ const troubleOf = ({ isAlarmed, partitions, throttled }: TableRow): number =>
   2 * Number(partitions.some(({ leader }) => leader === '')) +
   Number(throttled > 0);
 
-/** Those in trouble first, then the busiest. What its global indexes consume counts for a table. */
+/**
+ * Returns the tables with problems first, then the busiest. A table's consumption includes its
+ * global indexes.
+ */
 export function tableRows({ tables = [], uses = [], availability }: Overview): readonly TableRow[] {
   const placed = new Map(tables.map((each) => [each.table, each]));
   const seen = new Map(availability.tables.map((each) => [each.table, each]));
@@ -65,7 +74,7 @@ export function tableRows({ tables = [], uses = [], availability }: Overview): r
     used.set(table, [...(used.get(table) ?? []), use]);
   }
   const alarmed = availability.alarms.filter(({ rule }) => rule === 'table' || rule === 'clients');
-  // Those in the groups of the config are known by their requests alone.
+  // Tables that are stored in the config's shared groups are known only from their requests.
   const asked = availability.tables.filter(
     ({ served }) => served && together(served.lately).requests,
   );

@@ -1,4 +1,7 @@
-/** The tables: a line for each, with a map of its partitions' heat, which opens to show them one by one. */
+/**
+ * The page's tables section. Each table has a row with a heat map of its partitions, which expands
+ * to list them.
+ */
 import { partitionMax } from '../../admission/limits.ts';
 import { tableWindows } from '../../availability/availability.ts';
 import type { Figures } from '../../availability/availability.ts';
@@ -14,10 +17,10 @@ import type { PartitionRow, TableRow } from './tableRows.ts';
 
 const tablesShownMax = 300;
 const partitionsShownMax = 8;
-/** On a map; a table that has more shows the hottest. */
+/** The maximum number of cells in a heat map. A table with more partitions shows the hottest. */
 const cellsMax = 128;
 const mapWidth = 1_000;
-/** Of what a partition can do; above each it is drawn one shade darker. */
+/** Fractions of a partition's maximum throughput. Each one that the load exceeds adds one shade. */
 const heatSteps = [0, 0.02, 0.1, 0.3, 0.7];
 
 const loadOf = ({ read, write }: Used): number =>

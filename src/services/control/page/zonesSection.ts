@@ -1,4 +1,4 @@
-/** The zones, each with its nodes and its canary. */
+/** The page's zones section: a card for each zone, with its nodes and its canary. */
 import { silentMs } from '../../availability/alarms.ts';
 import type { CanaryStatus } from '../../availability/availability.ts';
 import { span } from '../../availability/availabilityText.ts';
