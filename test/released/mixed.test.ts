@@ -150,10 +150,10 @@ async function withTables(
   const { region } = machines;
   const endpoint = endpointCalls(machines.endpoint);
   try {
-    const waiting = new Waiting(realClock, signal, 300_000);
+    const waiter = new Waiting(realClock, signal, 300_000);
     const open = new Set<string>();
     const call = notingOpen(endpoint.call, open);
-    const traffic = new Traffic({ call, seed: 1, clients: 3, waiting, findings });
+    const traffic = new Traffic({ call, seed: 1, clients: 3, waiter, findings });
     await traffic.prepare();
     const tally = new Tally(realClock);
     traffic.start(tally);
@@ -161,18 +161,18 @@ async function withTables(
       machines,
       tally,
       async restart(role, isLater) {
-        await machines.stop([role], waiting);
+        await machines.stop([role], waiter);
         runsLater.set(role, isLater);
         machines.powerOn([role]);
       },
       served() {
         const before = tally.writes;
-        return waiting.until(() => (tally.writes > before ? undefined : 'nothing is written'));
+        return waiter.until(() => (tally.writes > before ? undefined : 'nothing is written'));
       },
-      settled: () => waiting.until(() => (open.size === 0 ? undefined : 'a transaction is open')),
+      settled: () => waiter.until(() => (open.size === 0 ? undefined : 'a transaction is open')),
     });
     await traffic.end();
-    const parts = { folder, region, machines, traffic, rules, waiting, findings, signal };
+    const parts = { folder, region, machines, traffic, rules, waiter, findings, signal };
     const { items } = await verify({ ...parts, keys: undefined });
     console.info(tally.requests, `${tally.writes} writes acknowledged, ${items} items verified`);
     expect(findings.results.flatMap(({ examples }) => examples)).toEqual([]);

@@ -1,7 +1,11 @@
 /**
- * Accounts that all customers share. A transfer is a transaction of three items: two balances and a
- * receipt. What must hold: each balance is what the stored receipts make it, so a transaction that is there
- * in part, or twice, shows; and one counter has each visit once.
+ * The bank workload: accounts that all customers share, and a visit counter. A transfer is a
+ * transaction on three items, namely two balances and a receipt.
+ *
+ * Invariants:
+ * - Each balance matches the stored receipts, which exposes a transaction that was applied partly
+ *   or twice.
+ * - The counter counts each visit exactly once.
  */
 import { checkAnswer, said, settled } from './customer.ts';
 import type { Customer } from './customer.ts';
@@ -23,7 +27,7 @@ const cancelled = 'TransactionCanceledException';
 
 const numberOf = (item: ItemJson | undefined, name: string): number => Number(item?.[name]?.N ?? 0);
 
-/** Of a transfer only the first condition can fail, and only on an account that has too little. */
+/** Only a transfer's first condition may fail, and only on an account with insufficient funds. */
 function checkReasons({ findings }: Customer, { body }: Answer, amount: number): void {
   for (const [at, { Code, Item }] of (body.CancellationReasons ?? []).entries()) {
     if (Code !== 'ConditionalCheckFailed') continue;
@@ -37,9 +41,9 @@ function checkReasons({ findings }: Customer, { body }: Answer, amount: number):
 
 export class Bank {
   readonly #table: string;
-  /** Receipts of transfers that were acknowledged. */
+  /** The receipt IDs of acknowledged transfers. */
   readonly #committed = new Set<string>();
-  /** Of transfers that were cancelled after a try that went unanswered. */
+  /** The receipt IDs of transfers that were cancelled after an attempt with an unknown outcome. */
   readonly #open = new Set<string>();
   readonly #visits = { counted: 0, unknown: 0 };
   #transfers = 0;
@@ -59,7 +63,7 @@ export class Bank {
     }
   }
 
-  /** Whether it was acknowledged. */
+  /** Returns whether the transfer was acknowledged. */
   async transfer(customer: Customer): Promise<boolean> {
     const { dice } = customer;
     const from = dice.oneOf(accounts);
@@ -68,7 +72,8 @@ export class Bank {
     const id = `receipt-${(this.#transfers += 1)}`;
     const receipt = { id: { S: id }, from: { S: from }, to: { S: to }, amount: { N: `${amount}` } };
     const answer = await settled(customer, 'TransactWriteItems', {
-      // Tokens have 36 letters at most, and are the region's: the name of a table ends with its game day's.
+      // An idempotency token has at most 36 characters and must be unique in the region. The
+      // table's name ends with the game day's ID.
       ClientRequestToken: `${this.#table}${this.#transfers}`.slice(-36),
       TransactItems: [
         this.#addition(from, -amount),
@@ -97,7 +102,10 @@ export class Bank {
     };
   }
 
-  /** All accounts at once. False: a transfer was in the way, or nobody answered. */
+  /**
+   * Reads all accounts in one transaction and checks their total. Returns false if the read
+   * conflicted with a transfer or got no response.
+   */
   async count(customer: Customer): Promise<boolean> {
     const gets = accounts.map((id) => ({
       Get: { TableName: this.#table, Key: { id: { S: id } } },
@@ -116,7 +124,7 @@ export class Bank {
     return true;
   }
 
-  /** Never sent twice: it would count twice. */
+  /** Increments the counter. This is never retried, because it would count twice. */
   async visit(customer: Customer): Promise<void> {
     const answer = await customer.call('UpdateItem', {
       TableName: this.#table,
@@ -129,7 +137,7 @@ export class Bank {
     if (answer.is === 'unknown') this.#visits.unknown += 1;
   }
 
-  /** Holds all that the table has stored to what customers were told. */
+  /** Checks the table's stored items against the responses that customers received. */
   audit(items: readonly ItemJson[], findings: Findings): void {
     const stored = new Map(items.map((item) => [item['id']?.S ?? '', item]));
     for (const id of this.#committed)

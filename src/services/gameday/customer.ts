@@ -1,4 +1,6 @@
-/** What each part of the traffic is given, and how it gets a write to a known end. */
+/**
+ * The context that each workload receives, and the retry loop that determines a write's outcome.
+ */
 import type { Dice } from './dice.ts';
 import type { Answer, Call } from './endpointCalls.ts';
 import type { Findings } from './findings.ts';
@@ -8,23 +10,23 @@ export interface Customer {
   readonly name: string;
   readonly dice: Dice;
   readonly call: Call;
-  readonly waiting: Waiting;
+  readonly waiter: Waiting;
   readonly findings: Findings;
 }
 
 export interface Settled extends Answer {
-  /** An earlier try may have had an effect. */
+  /** Whether an earlier attempt may have taken effect. */
   readonly wasUnknown: boolean;
 }
 
-/** Sends a request until the answer tells its outcome. Only for what does no harm twice. */
+/** Sends a request until a response shows its outcome. The request must be safe to repeat. */
 export async function settled(
-  { call, waiting }: Pick<Customer, 'call' | 'waiting'>,
+  { call, waiter }: Pick<Customer, 'call' | 'waiter'>,
   operation: string,
   input: object,
 ): Promise<Settled> {
   const last: { answer?: Answer; tries: number } = { tries: 0 };
-  await waiting.until(async () => {
+  await waiter.until(async () => {
     last.answer = await call(operation, input);
     last.tries += 1;
     return last.answer.is === 'unknown'
@@ -37,7 +39,7 @@ export async function settled(
 export const said = ({ error = 'success', body }: Answer): string =>
   body.message === undefined ? error : `${error}: ${body.message}`;
 
-/** `allowed`: the one refusal that the request may get. */
+/** Records a finding if the request was refused with any error other than `allowed`. */
 export function checkAnswer({ findings }: Customer, answer: Answer, allowed?: string): void {
   const isRight = answer.is !== 'refused' || answer.error === allowed;
   findings.expect('answers', isRight, () => `a valid request got ${said(answer)}`);

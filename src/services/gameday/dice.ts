@@ -1,4 +1,7 @@
-/** Choices that a seed repeats. Each user has dice of its own, so that none depends on who throws first. */
+/**
+ * A seeded random generator. Each user has its own, so that its choices do not depend on the order
+ * in which users run.
+ */
 import { hash } from 'node:crypto';
 
 export class Dice {
@@ -9,7 +12,7 @@ export class Dice {
     this.#name = `${seed} ${user}`;
   }
 
-  /** A whole number from `least` to `most`. */
+  /** Returns an integer from `least` to `most`, inclusive. */
   between(least: number, most: number): number {
     this.#throws += 1;
     const drawn = hash('sha256', `${this.#name} ${this.#throws}`, 'buffer').readUInt32LE();
@@ -20,7 +23,7 @@ export class Dice {
     return all[this.between(0, all.length - 1)]!;
   }
 
-  /** Each as often as its weight says. */
+  /** Chooses a key with a probability proportional to its weight. */
   weighted<K extends string>(weights: Readonly<Record<K, number>>): K {
     const entries = Object.entries<number>(weights);
     return this.oneOf(entries.flatMap(([name, weight]) => Array<K>(weight).fill(name as K)));

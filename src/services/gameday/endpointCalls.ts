@@ -1,11 +1,14 @@
-/** DynamoDB's protocol as a client speaks it, without retries: a game day wants to see every error. */
+/** A minimal DynamoDB client. It never retries, because a game day must see every error. */
 import { Pool } from 'undici';
 import type { Address } from '../../world/wire.ts';
 
 export type ItemJson = Readonly<Record<string, { readonly S?: string; readonly N?: string }>>;
 
 export interface Answer {
-  /** `refused`: it had no effect. `unknown`: it may have had one, or may still. */
+  /**
+   * `refused` means that the request had no effect. `unknown` means that it may have taken effect,
+   * or may still do so.
+   */
   readonly is: 'ok' | 'refused' | 'unknown';
   /** The name of the error. */
   readonly error?: string;
@@ -21,7 +24,7 @@ export interface Answer {
 
 export type Call = (operation: string, input: object) => Promise<Answer>;
 
-/** Well beyond the time after which an endpoint gives up by itself. */
+/** Much longer than the endpoint's own request timeout. */
 const answerMs = 120_000;
 
 export interface EndpointCalls {

@@ -1,6 +1,9 @@
-/** What a game day found wrong. All of it is counted; the first ones of each check are told. */
+/**
+ * Collects the results of a game day's checks. Every failure is counted, but only the first few of
+ * each check are reported.
+ */
 
-/** What is checked, in the words of the report. */
+/** The checks, with the descriptions that the report uses. */
 export const checks = {
   lost: 'No acknowledged write is lost',
   answers: 'Clients receive no incorrect response',
@@ -16,7 +19,7 @@ export type Check = keyof typeof checks;
 
 export interface CheckResult {
   readonly check: Check;
-  /** How many things were looked at. */
+  /** How many times the check was evaluated. */
   readonly looked: number;
   readonly failed: number;
   readonly examples: readonly string[];
@@ -32,7 +35,7 @@ export class Findings {
     }),
   );
 
-  /** One thing was looked at. `fault`: what is wrong with it, if anything. */
+  /** Records one evaluation of a check. `fault` describes the failure, if there was one. */
   note(check: Check, fault?: string): void {
     const result = this.#all.get(check)!;
     result.looked += 1;

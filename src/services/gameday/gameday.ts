@@ -1,7 +1,10 @@
 /**
- * A game day: traffic on a region of real processes, rounds of power-offs, and then all that is stored
- * verified. What must hold: however it ends, no process and no mount of it is left; it passes only where
- * everything was looked at.
+ * Runs a game day: sends traffic to a region of real processes, powers parts of it off in rounds,
+ * and then verifies all stored data.
+ *
+ * Invariants:
+ * - However the run ends, it leaves no process or mount behind.
+ * - It passes only if every check was completed.
  */
 import { join } from 'node:path';
 import { realClock, wallMs } from '../../world/clock.ts';
@@ -30,28 +33,31 @@ import type { TableRules, VerificationOptions } from './verification.ts';
 import { Stuck, Waiting } from './waiting.ts';
 
 export interface Recording {
-  /** Where the nodes record their steps. */
+  /** The folder in which the nodes record their steps. */
   readonly folder: string;
   readonly history: HistorySink;
 }
 
 export interface GamedayOptions extends Omit<MachinesOptions, 'disks' | 'findings' | 'record'> {
-  /** Only for a new region. */
+  /** Only a new region can be recorded. */
   readonly recording?: Recording | undefined;
   readonly rounds: number;
-  /** No round begins later than so long after the first. */
+  /** No round starts later than this after the traffic began. */
   readonly limitMs: number;
   readonly seed: number;
   readonly clients: number;
-  /** Of a new region: see ownDisks.ts. */
+  /** Whether each node of a new region gets its own file system; see ownDisks.ts. */
   readonly hasOwnDisks: boolean;
-  /** So long anything may take to come back. */
+  /** The timeout of every wait for the region to recover. */
   readonly patienceMs: number;
   readonly rules: TableRules;
   readonly progress: (line: string) => void;
 }
 
-/** So many writes are acknowledged between two power-offs at least: none meets a region at rest. */
+/**
+ * The minimum number of acknowledged writes between two power-offs, so that none hits an idle
+ * region.
+ */
 const writesBetween = 10;
 
 class Day {
@@ -68,9 +74,9 @@ class Day {
 
   async play(): Promise<Report> {
     const { progress, signal } = this.#o;
-    const { traffic, region, waiting } = this.#parts;
+    const { traffic, region, waiter } = this.#parts;
     try {
-      await waiting.until(() =>
+      await waiter.until(() =>
         unready(
           this.#parts,
           region.nodes.map(({ id }) => id),
@@ -107,15 +113,15 @@ class Day {
 
   /** Tables take many rounds to outgrow a partition, but every recording should include a split. */
   async #splitRegisters(): Promise<void> {
-    const { traffic, waiting } = this.#parts;
+    const { traffic, waiter } = this.#parts;
     const table = traffic.tables.registers;
     if (table === undefined) return;
     const groups = async (): Promise<number> => (await statusOf(this.#parts)).groups.length;
     const before = await groups();
-    await waiting.until(() =>
+    await waiter.until(() =>
       splitTable(this.#parts, table, splitPlace).then(
         () => undefined,
-        // A split whose answer was lost cannot be repeated at the same place.
+        // A split whose response was lost cannot be repeated at the same key hash.
         async ({ message }: Error) =>
           (await groups()) > before ? undefined : `${table} has not split: ${message}`,
       ),
@@ -123,16 +129,16 @@ class Day {
     await this.#written();
   }
 
-  async #round(round: number, { darkMs, ...outage }: Outage): Promise<Round> {
-    const { machines, waiting } = this.#parts;
+  async #round(round: number, { downMs, ...outage }: Outage): Promise<Round> {
+    const { machines, waiter } = this.#parts;
     const tally = this.#tally;
     const roles = [...outage.nodes, ...(outage.kind === 'region' ? machines.services : [])];
     const [offMs, before] = [tally.nowMs, tally.writes];
     await machines.powerOff(roles);
-    await waiting.pause(Math.max(0, offMs + darkMs - tally.nowMs));
+    await waiter.pause(Math.max(0, offMs + downMs - tally.nowMs));
     const onMs = tally.nowMs;
     machines.powerOn(roles);
-    await waiting.until(() => unready(this.#parts, outage.nodes));
+    await waiter.until(() => unready(this.#parts, outage.nodes));
     const readyMs = tally.nowMs;
     await this.#written();
     return {
@@ -148,7 +154,7 @@ class Day {
 
   #written(): Promise<void> {
     const enough = this.#tally.writes + writesBetween;
-    return this.#parts.waiting.until(() => {
+    return this.#parts.waiter.until(() => {
       this.#parts.traffic.check();
       return this.#tally.writes >= enough ? undefined : 'writes have not resumed';
     });
@@ -159,7 +165,7 @@ class Day {
     const { findings, region, traffic } = this.#parts;
     const { writes, requests, errors, seconds } = this.#tally;
     const lost = findings.results.find(({ check }) => check === 'lost')?.failed ?? 0;
-    // A copy: what ends after this changes nothing of it.
+    // Clone the report, so that requests that finish later cannot change it.
     return structuredClone({
       verdict: findings.failed > 0 ? 'failed' : ended,
       lost,
@@ -191,22 +197,22 @@ async function playOn(machines: Machines, findings: Findings, o: GamedayOptions)
   const { region } = machines;
   const over = new AbortController();
   const signal = AbortSignal.any([o.signal, over.signal]);
-  const waiting = new Waiting(realClock, signal, o.patienceMs);
+  const waiter = new Waiting(realClock, signal, o.patienceMs);
   const endpoint = endpointCalls(machines.endpoint);
-  // Whoever waits for an answer stops waiting.
+  // Abort the pending requests.
   signal.addEventListener('abort', () => void endpoint.close().catch(() => undefined));
   const history = o.recording?.history;
-  const traffic = new Traffic({ call: endpoint.call, seed, clients, waiting, findings, history });
+  const traffic = new Traffic({ call: endpoint.call, seed, clients, waiter, findings, history });
   try {
     const keys = operatorKeys(region, regionFile(folder));
-    const parts = { folder, region, keys, machines, traffic, rules, waiting, findings, signal };
+    const parts = { folder, region, keys, machines, traffic, rules, waiter, findings, signal };
     return await new Day(o, parts).play();
   } finally {
     over.abort();
   }
 }
 
-/** Throws BadConfig or Stuck: a start that fails says nothing of what is stored. */
+/** Throws BadConfig or Stuck, because a failed start says nothing about the stored data. */
 async function started(o: MachinesOptions): Promise<Machines> {
   try {
     for (const { id } of o.hosts) await o.disks?.make(id);

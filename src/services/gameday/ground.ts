@@ -1,4 +1,8 @@
-/** Where a game day may be played. What must hold: what is refused is refused before anything is touched. */
+/**
+ * Checks, before a game day starts, that its folder and this machine are suitable.
+ *
+ * Invariant: an unsuitable setup is refused before anything is modified.
+ */
 import { readdir } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { regionFile } from '../local/devLayout.ts';
@@ -10,12 +14,15 @@ import { whyNoDisks } from './ownDisks.ts';
 export interface Ground {
   readonly folder: string;
   readonly hasOwnDisks: boolean;
-  /** The number of nodes was given. */
+  /** Whether `--nodes` was passed. */
   readonly hasNodes: boolean;
   readonly isRecorded?: boolean;
 }
 
-/** Throws BadConfig unless the folder is new, empty, or has a region that this machine runs alone. */
+/**
+ * Throws BadConfig unless the folder is new, is empty, or holds a region that runs entirely on this
+ * machine.
+ */
 export async function checkGround({
   folder,
   hasOwnDisks,
@@ -29,7 +36,7 @@ export async function checkGround({
     if (error.code === 'ENOENT') return [] as string[];
     throw new BadConfig(`${folder} cannot hold a region: ${error.message}`, { cause: error });
   });
-  // A start that failed has left its log.
+  // A failed start leaves only its log behind.
   if (names.every((name) => name === logName)) return;
   const refuse = (what: string): never => {
     throw new BadConfig(`${folder} ${what}. Pass a new folder to --data, or omit the flag.`);

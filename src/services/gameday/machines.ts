@@ -1,6 +1,9 @@
 /**
- * The processes of a game day's region, and their power. What must hold: a signal goes only to a child of
- * this process, by its handle; what they say goes to one file of the region's folder.
+ * Starts the processes of a game day's region, and simulates powering them off and on.
+ *
+ * Invariants:
+ * - Signals go only to children of this process, through their handles.
+ * - All their output goes to one file in the region's folder.
  */
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
@@ -22,9 +25,9 @@ export const logName = 'gameday.log';
 
 export interface MachinesOptions {
   readonly folder: string;
-  /** Of a new region. */
+  /** The nodes to create if the region is new. */
   readonly hosts: readonly Host[];
-  /** How a role's process is started: the program, and what stands before the role's arguments. */
+  /** Returns the executable for a role, followed by the arguments that precede the role's own. */
   readonly program: (role: string) => readonly [string, ...string[]];
   readonly disks?: OwnDisks | undefined;
   /** The folder in which nodes record their steps. */
@@ -33,7 +36,7 @@ export interface MachinesOptions {
   readonly signal: AbortSignal;
 }
 
-/** Of a new region: rounds are short, and tables split while they go on. */
+/** The settings for a new region, chosen so that rounds are short and tables split during them. */
 const newRegion = {
   groups: 2,
   leaseMs: 1_000,
@@ -42,7 +45,9 @@ const newRegion = {
   hasMetadata: true,
 };
 
-/** A role's process. It is a finding where it ends unasked, or fails while it ends. */
+/**
+ * Spawns a role's process. Records a finding if it exits unexpectedly or fails while shutting down.
+ */
 export function launch(
   o: Omit<MachinesOptions, 'hosts'>,
   role: string,
@@ -56,7 +61,7 @@ export function launch(
   });
   closeSync(log);
   child.once('exit', (code, signal) => {
-    // SIGTERM ends a process that has not come to listen for it yet.
+    // SIGTERM kills a process that has not installed its handler yet.
     const isClean = code === 0 || signal === 'SIGKILL' || signal === 'SIGTERM';
     // Ctrl-C reaches all processes of a terminal.
     const isAsked = (child.killed && isClean) || o.signal.aborted;
@@ -99,7 +104,7 @@ export class Machines {
     return this.#dev.region;
   }
 
-  /** The roles that are no nodes. */
+  /** The roles other than the nodes. */
   get services(): readonly string[] {
     return ['endpoint', 'control', ...(this.region.metadata ?? []).map(({ id }) => id)];
   }
@@ -108,7 +113,7 @@ export class Machines {
     return roles.filter((role) => !this.services.includes(role));
   }
 
-  /** All in the same instant. */
+  /** Kills all the roles at the same instant. */
   async powerOff(roles: readonly string[]): Promise<void> {
     const disks = this.#disks;
     await Promise.all(roles.map((role) => this.#dev.halt(role)));
@@ -121,10 +126,13 @@ export class Machines {
     for (const role of roles) this.#dev.resume(role);
   }
 
-  /** As an operator does it: leaders hand over, and calls are answered. One that does not end is left to `close`. */
-  async stop(roles: readonly string[], waiting: Waiting): Promise<void> {
+  /**
+   * Stops the roles gracefully, as an operator would: leaders hand over and pending calls are
+   * answered. A process that does not exit is left for `close`.
+   */
+  async stop(roles: readonly string[], waiter: Waiting): Promise<void> {
     const ended = Promise.all(roles.map((role) => this.#dev.halt(role, 'SIGTERM')));
-    await waiting.until(() => {
+    await waiter.until(() => {
       const running = roles.find((role) => this.#dev.process(role) !== undefined);
       return running && `${running} did not exit on SIGTERM`;
     });
@@ -136,7 +144,10 @@ export class Machines {
   }
 }
 
-/** Where one fails the others are waited for: nothing is mounted behind the back of who cleans up. */
+/**
+ * Like `Promise.all`, but waits for the rest after a failure, so that nothing is mounted after
+ * cleanup has started.
+ */
 async function all(work: readonly Promise<void>[]): Promise<void> {
   await Promise.allSettled(work);
   await Promise.all(work);

@@ -1,3 +1,3 @@
-/** Text stays text in a page: names of tables, and keys of items, are anybody's. */
+/** Escapes text for HTML. Table names and item keys are untrusted input. */
 export const escaped = (text: string): string =>
   text.replace(/[&<>"']/g, (sign) => `&#${sign.charCodeAt(0)};`);

@@ -1,7 +1,10 @@
 /**
- * A customer's orders: placed, changed, read, queried and deleted, in a table with a local and a global
- * index. Nobody else writes them, so the customer knows what is stored. What must hold: every write is
- * conditional on the version before it, so no lost write is hidden by a later one.
+ * The orders workload. A customer places, changes, reads, queries and deletes orders in a table
+ * with a local and a global index. No other client writes these orders, so the customer knows what
+ * should be stored.
+ *
+ * Invariant: every write is conditional on the previous version, so a later write cannot hide a
+ * lost one.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { checkAnswer, settled } from './customer.ts';
@@ -38,9 +41,9 @@ export const ordersTable = (name: string): object => ({
 });
 
 const stages = ['placed', 'paid', 'packed', 'shipped'];
-/** With so many a customer deletes one before he places another. */
+/** A customer with this many orders deletes one instead of placing another. */
 const ordersMax = 200;
-/** Each is a partition key, so that one customer writes to all groups. */
+/** Each branch is a partition key, so that a single customer writes to all groups. */
 const branches = 16;
 const conditionFailed = 'ConditionalCheckFailedException';
 
@@ -53,9 +56,12 @@ export const versionText = (order: ItemJson | undefined): string =>
   order === undefined ? 'nothing' : `version ${order['version']?.N}`;
 
 export class Orders {
-  /** By their names, as they were last acknowledged. */
+  /** The last acknowledged version of each order, by name. */
   readonly kept = new Map<string, ItemJson>();
-  /** A try to place them went unanswered: were they deleted, it could bring them back. */
+  /**
+   * Orders that are never deleted, because an attempt to place them had an unknown outcome and
+   * could recreate them.
+   */
   readonly #lasting = new Set<string>();
   readonly #customer: Customer;
   readonly #table: string;
@@ -124,7 +130,9 @@ export class Orders {
     if (answer.is === 'ok') this.#found(orderName(order), answer.body.Item);
   }
 
-  /** A local index is read consistently: it has just what this customer knows. */
+  /**
+   * A consistent query of the local index must return exactly the orders that the customer expects.
+   */
   async list(): Promise<void> {
     const customer = this.#any()?.['customer'];
     if (customer === undefined) return this.place();
@@ -141,7 +149,7 @@ export class Orders {
     });
   }
 
-  /** A global index may lag, but has nothing under a wrong key. */
+  /** The global index may lag, but must not have an entry under the wrong key. */
   async browse(): Promise<void> {
     const stage = { S: this.#customer.dice.oneOf(stages) };
     const found = (await this.#query('byStage', 'stage', stage, { Limit: 10 })) ?? [];
@@ -196,7 +204,10 @@ export class Orders {
     return answer;
   }
 
-  /** Every condition holds of what is kept: where that is what was found, none can have failed. */
+  /**
+   * Handles a failed condition. The acknowledged version satisfies every condition, so a failure on
+   * that version is a wrong response.
+   */
   #refused(name: string, found: ItemJson | undefined): void {
     const isAsKept = isDeepStrictEqual(found, this.kept.get(name));
     this.#customer.findings.expect('answers', !isAsKept, () => {
@@ -205,7 +216,10 @@ export class Orders {
     this.#found(name, found);
   }
 
-  /** What was lost is told once: the customer goes on from what is there. */
+  /**
+   * Checks a version that was read. A lost write is reported only once, because the customer then
+   * adopts the stored version.
+   */
   #found(name: string, found: ItemJson | undefined): void {
     const order = this.kept.get(name);
     this.#customer.findings.expect('lost', isDeepStrictEqual(found, order), () => {

@@ -1,4 +1,7 @@
-/** What loses power in each round, and for how long. Pure: it follows from the seed and the config. */
+/**
+ * Chooses which nodes lose power in each round, and for how long. The choice depends only on the
+ * seed and the config.
+ */
 import type { Host } from '../local/devLayout.ts';
 import type { Dice } from './dice.ts';
 
@@ -9,13 +12,13 @@ export interface Outage {
   readonly kind: OutageKind;
   readonly name: string;
   readonly nodes: readonly string[];
-  readonly darkMs: number;
+  readonly downMs: number;
 }
 
 const zones = 3;
 const nodesOfRack = 2;
 
-/** The nodes of a new region: dealt to three zones, and there to racks of two. */
+/** Lays out the nodes of a new region round-robin across three zones, in racks of two. */
 export function hostsOf(count: number): readonly Host[] {
   return Array.from({ length: count }, (_, i) => {
     const rack = 1 + Math.floor(i / zones / nodesOfRack);
@@ -23,7 +26,10 @@ export function hostsOf(count: number): readonly Host[] {
   });
 }
 
-/** Of each kind, the name of what a node loses power with; undefined: it stands in no rack. */
+/**
+ * For each kind of outage, the name of a node's failure domain. Undefined if the node is in no
+ * rack.
+ */
 const domainOf: Readonly<Record<OutageKind, (host: Host) => string | undefined>> = {
   node: ({ id }) => id,
   rack: ({ zone, rack }) => rack && `${zone}/${rack}`,
@@ -31,13 +37,15 @@ const domainOf: Readonly<Record<OutageKind, (host: Host) => string | undefined>>
   region: () => 'all',
 };
 
-/** Every round of ten has all kinds, so that a short game day has them too. */
+/**
+ * This cycle of ten rounds starts with all four kinds, so that a short game day covers them too.
+ */
 const turns: readonly OutageKind[] = [
   ...(['node', 'rack', 'zone', 'region', 'node'] as const),
   ...(['rack', 'node', 'zone', 'rack', 'node'] as const),
 ];
 
-/** Long enough for the control plane to replace what stood there. */
+/** Long enough for the control plane to replace the replicas on the failed nodes. */
 const longMs = [2_500, 4_000] as const;
 const shortMs = [100, 1_000] as const;
 
@@ -48,5 +56,5 @@ export function outageOf(round: number, hosts: readonly Host[], dice: Dice): Out
   const nodes = hosts.filter((host) => domainOf[kind](host) === name).map(({ id }) => id);
   const isLong = dice.between(1, 5) === 1 && kind !== 'region';
   const [least, most] = isLong ? longMs : shortMs;
-  return { kind, name, nodes, darkMs: dice.between(least, most) };
+  return { kind, name, nodes, downMs: dice.between(least, most) };
 }

@@ -1,7 +1,9 @@
 /**
- * A file system for each node, in an image file, so that a power-off loses what was not synced: it is shut
- * down without writing its journal or its cache, as the file systems' own tests do it, and mounted again.
- * Linux alone, as root. What must hold: nothing is mounted or shut down but the images that were made here.
+ * Gives each node its own file system in an image file, so that a power-off loses unsynced writes.
+ * The file system is shut down without flushing its journal or cache, as xfstests does, and is then
+ * mounted again. This needs Linux and root.
+ *
+ * Invariant: only the images that this class created are ever mounted or shut down.
  */
 import { execFile } from 'node:child_process';
 import { cp, mkdir, rename, rm, rmdir, stat, truncate, writeFile } from 'node:fs/promises';
@@ -9,7 +11,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { BadConfig } from '../region/regionConfig.ts';
 
-/** The file is sparse: it takes what was written to it. */
+/** The image is a sparse file, so it occupies only the space that has been written. */
 const imageBytes = 4 * 2 ** 30;
 const toolMs = 120_000;
 
@@ -17,12 +19,12 @@ async function run(tool: string, ...args: string[]): Promise<void> {
   await promisify(execFile)(tool, args, { timeout: toolMs });
 }
 
-/** Why this machine cannot give nodes disks of their own; undefined: it can. */
+/** Returns why this machine cannot give nodes their own disks, or undefined if it can. */
 export async function whyNoDisks(): Promise<string | undefined> {
   if (process.platform !== 'linux' || process.getuid?.() !== 0) return 'it needs root, on Linux';
   const needs = [
     ['xfs_io (from xfsprogs)', () => run('xfs_io', '-V')],
-    ['mkfs.ext4, of e2fsprogs', () => run('mkfs.ext4', '-V')],
+    ['mkfs.ext4 (from e2fsprogs)', () => run('mkfs.ext4', '-V')],
     ['loop devices', () => run('losetup', '--find')],
   ] as const;
   for (const [what, attempt] of needs) {
@@ -42,7 +44,7 @@ export class OwnDisks {
   readonly #made = new Set<string>();
   readonly #mounted = new Set<string>();
 
-  /** `folder`: of a region that has not begun, as an absolute path. */
+  /** `folder` is the absolute path of a region that has not started yet. */
   constructor(folder: string) {
     this.#folder = folder;
   }
@@ -63,7 +65,7 @@ export class OwnDisks {
   }
 
   async #mount(node: string): Promise<void> {
-    // Else ext4 syncs for a program that renames a file and has forgotten to.
+    // Without `noauto_da_alloc`, ext4 would hide a missing fsync before a rename.
     const options = 'loop,noauto_da_alloc,noinit_itable';
     await run('mount', '-t', 'ext4', '-o', options, this.#image(node), join(this.#folder, node));
     this.#mounted.add(node);
@@ -75,23 +77,26 @@ export class OwnDisks {
     this.#mounted.delete(node);
   }
 
-  /** From now on nothing reaches the image. */
+  /** Shuts the file system down, so that no further write reaches the image. */
   async cut(node: string): Promise<void> {
     const path = join(this.#folder, node);
-    // Had somebody unmounted it, the machine's own file system would be shut down.
+    // If the image had been unmounted externally, the command would shut down the machine's own
+    // file system.
     const [own, around] = await Promise.all([stat(path), stat(this.#folder)]);
     if (!this.#mounted.has(node) || own.dev === around.dev)
       throw new Error(`${path} is not mounted`);
     await run('xfs_io', '-x', '-c', 'shutdown', path);
   }
 
-  /** After `cut`, once no process has a file open there. */
+  /** Remounts the file system. Call it after `cut`, once no process has a file open there. */
   async restore(node: string): Promise<void> {
     await this.#unmount(node);
     await this.#mount(node);
   }
 
-  /** What each disk holds becomes the node's plain folder: the region is one like any other. */
+  /**
+   * Copies each disk's contents to a plain folder for its node, which leaves an ordinary region.
+   */
   async close(): Promise<void> {
     const ends = await Promise.allSettled([...this.#made].map((node) => this.#dissolve(node)));
     for (const end of ends) if (end.status === 'rejected') throw end.reason;

@@ -1,6 +1,7 @@
 /**
- * A few items that all clients contend for, used as registers. Every request is recorded in a history
- * for the linearizability checker. Only an answer that promises "no effect" is recorded as failed.
+ * The registers workload: a few items that all clients contend for. Every request is recorded in a
+ * history for the linearizability checker. A write is recorded as failed only if its response
+ * guarantees that it had no effect.
  */
 import { partitionPrefix, placeOfKey, tableIdLength } from '../../storage/placement.ts';
 import { checkAnswer, settled } from './customer.ts';
@@ -19,7 +20,10 @@ export interface RegisterCounts {
   readonly keys: number;
   /** Requests by kind. */
   readonly requests: Readonly<Record<string, number>>;
-  /** Requests that were sent again after an unknown outcome, or after a success under the same token. */
+  /**
+   * Requests that were sent again after an unknown outcome, or after a success with the same
+   * idempotency token.
+   */
   readonly retries: number;
   readonly failedConditions: number;
   readonly unknownOutcomes: number;
@@ -85,24 +89,28 @@ export class Registers {
     const write = { kind, key, value, ...condition };
     if (kind === 'transactIf') return this.#transact(customer, write);
     if ((await this.#write(customer, write)) !== 'info') return;
-    // Each unknown outcome stays pending for the checker, so the retry waits until the key is served.
+    // The checker treats each unknown outcome as pending forever, so retry only once the key is
+    // served again.
     await this.#readUntilAnswered(customer, key);
     this.#counts.retries += 1;
     await this.#write(customer, write);
   }
 
-  /** A final read of every key exposes a lost write that no client has looked at. */
+  /** A final read of every key exposes a lost write that no client has read. */
   async readAll(customer: Customer): Promise<void> {
     for (const key of keys) await this.#readUntilAnswered(customer, key);
   }
 
   #readUntilAnswered(customer: Customer, key: string): Promise<void> {
-    return customer.waiting.until(async () =>
+    return customer.waiter.until(async () =>
       (await this.#read(customer, key, 'get')) ? undefined : `register ${key} cannot be read`,
     );
   }
 
-  /** A call whose outcome is unknown never ends, so each call is a process of its own. */
+  /**
+   * A call whose outcome is unknown never returns in the history, so each call gets its own process
+   * name.
+   */
   #invoke(
     { name }: Customer,
     kind: Kind,
@@ -179,7 +187,10 @@ export class Registers {
     return this.#end(process, write, answer);
   }
 
-  /** All attempts under one token are one call. A success is repeated, as if its reply had been lost. */
+  /**
+   * All attempts with one idempotency token count as one call. A success is repeated, as if its
+   * response had been lost.
+   */
   async #transact(customer: Customer, write: Write): Promise<void> {
     const process = this.#begin(customer, write);
     const input = {
@@ -188,7 +199,7 @@ export class Registers {
     };
     const answer = await settled(customer, 'TransactWriteItems', input);
     checkAnswer(customer, answer, cancelled);
-    // An attempt that was not answered may still be on its way when a later one is cancelled.
+    // An unanswered attempt may still be in flight when a later one is cancelled.
     const isOpen = answer.wasUnknown && answer.is !== 'ok';
     this.#end(process, write, isOpen ? { ...answer, is: 'unknown' } : answer);
     if (answer.wasUnknown || answer.is === 'ok') this.#counts.retries += 1;

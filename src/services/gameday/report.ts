@@ -1,4 +1,4 @@
-/** What a game day tells, as `--json` prints it, and as text. */
+/** The report of a game day: the types that `--json` prints, and the text format. */
 import type { Host } from '../local/devLayout.ts';
 import { checks } from './findings.ts';
 import type { CheckResult } from './findings.ts';
@@ -8,14 +8,14 @@ import type { RegisterCounts } from './registers.ts';
 import type { Second } from './tally.ts';
 import type { Inventory } from './verification.ts';
 
-/** Times are since the traffic began. */
-export interface Round extends Omit<Outage, 'darkMs'> {
+/** Times are measured from the start of the traffic. */
+export interface Round extends Omit<Outage, 'downMs'> {
   readonly round: number;
   readonly offMs: number;
   readonly onMs: number;
-  /** When its nodes were ready again. */
+  /** When the affected nodes were ready again. */
   readonly readyMs: number;
-  /** What clients saw until the next round. */
+  /** This field and the next two describe what clients observed until the next round. */
   readonly writes: number;
   readonly errors: number;
   readonly slowestMs: number;
@@ -43,7 +43,7 @@ export interface Report {
    * end. Only `passed` means that every check was completed.
    */
   readonly verdict: 'passed' | 'failed' | 'stuck' | 'inconclusive' | 'interrupted';
-  /** What it was stuck at. */
+  /** For `stuck`, the condition that timed out. */
   readonly why?: string | undefined;
   readonly lost: number;
   readonly violations: number;
@@ -63,7 +63,7 @@ export interface Report {
     readonly seconds: readonly Second[];
     readonly registers?: RegisterCounts;
   };
-  /** Undefined: it did not come to that. */
+  /** Undefined if the run ended before the stored data was verified. */
   readonly stored?: (Inventory & { readonly groups: number }) | undefined;
   readonly checks: readonly CheckResult[];
   readonly recorded?: { readonly folder: string; readonly checks: readonly RecordedCheck[] };
@@ -109,7 +109,7 @@ export function headline({ verdict, why, rounds, lost, violations, stored }: Rep
   return `${begins[verdict]}: ${found}${unverified}${why === undefined ? '' : `: ${why}`}`;
 }
 
-/** The circumstances, each with its name. */
+/** Describes the run's setup as pairs of a label and a text. */
 export function facts(report: Report): readonly (readonly [string, string])[] {
   const { hosts, traffic, stored } = report;
   const zones = new Set(hosts.map(({ zone }) => zone));
@@ -142,7 +142,7 @@ function middleAndMost(all: readonly number[]): readonly string[] {
   return [sorted[Math.floor(sorted.length / 2)]!, sorted.at(-1)!].map(seconds);
 }
 
-/** A row for each kind of outage that there was, under one of headings. */
+/** Returns a header row, followed by a row for each kind of outage that occurred. */
 export function outageRows({ rounds }: Report): readonly (readonly string[])[] {
   const rows = outageKinds.flatMap((kind) => {
     const own = rounds.filter((round) => round.kind === kind);

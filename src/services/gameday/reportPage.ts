@@ -1,4 +1,4 @@
-/** The report of a game day as one page that needs no network and runs no script. */
+/** Renders a game day's report as a single HTML page that needs no network and runs no script. */
 import { checks } from './findings.ts';
 import type { CheckResult } from './findings.ts';
 import { escaped } from './markup.ts';

@@ -1,4 +1,7 @@
-/** What a running region still lacks to go on with a game day. Each says it in words; undefined: nothing. */
+/**
+ * The readiness checks that a game day waits on. Each returns a description of what the region
+ * still lacks, or undefined if the check passes.
+ */
 import type { KeyRing } from '../../world/keys.ts';
 import { regionStatus } from '../control/regionStatus.ts';
 import type { RegionStatus } from '../control/regionStatus.ts';
@@ -16,7 +19,7 @@ export async function statusOf({ region, keys }: Running): Promise<RegionStatus>
   return regionStatus(withPlaced(region, seen), seen);
 }
 
-/** The nodes say that they are ready, as before a rolling restart goes on. */
+/** Checks that the nodes report being ready, as a rolling restart does before it continues. */
 export async function unready(
   { region, keys }: Running,
   nodes: readonly string[],
@@ -34,7 +37,9 @@ export async function unready(
   return undefined;
 }
 
-/** Every group has a leader and all its copies, which have all that is chosen. */
+/**
+ * Checks that every group has a leader and all its replicas, and that they have every chosen slot.
+ */
 export function unsettled({ groups }: RegionStatus): string | undefined {
   for (const { group, leader, members, copying } of groups) {
     if (leader === '') return `group ${group} has no leader`;

@@ -1,4 +1,4 @@
-/** The item stores of a region whose processes have ended, read from their folders. */
+/** Reads the item stores of a stopped region directly from the nodes' folders. */
 import { join } from 'node:path';
 import { diskEngine } from '../../storage/items/itemEngine.ts';
 import { ItemStore } from '../../storage/items/itemStore.ts';
@@ -15,19 +15,19 @@ export interface Stored {
   readonly value: string;
 }
 
-/** By group, the nodes that have a copy of its items. */
+/** The nodes that store each group's items, by group number. */
 export type Copies = ReadonlyMap<number, readonly string[]>;
 
 const textOf = (bytes: Uint8Array): string =>
   Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString();
 
 export class StoredRegion {
-  /** Whoever reads the records of tables tells it of them, and then calls `learnRanges`. */
+  /** The caller registers the table records here, and then calls `learnRanges`. */
   readonly tables = new PlacedTables();
   readonly #stores = new Map<string, ItemStore>();
   readonly #copies: Copies;
   readonly #configGroups: number;
-  /** Of each group a copy that can be read. */
+  /** One readable store for each group. */
   readonly #read = new Map<number, ItemStore>();
 
   constructor(region: RegionConfig, copies: Copies) {
@@ -35,7 +35,9 @@ export class StoredRegion {
     this.#configGroups = region.groups.length;
   }
 
-  /** Reads every copy through, and compares those of each group. */
+  /**
+   * Opens the stores, reads every replica in full, and compares the checksums within each group.
+   */
   async open(folder: string, findings: Findings): Promise<void> {
     for (const node of new Set([...this.#copies.values()].flat())) {
       const engine = await diskEngine(
@@ -65,10 +67,10 @@ export class StoredRegion {
     }
   }
 
-  /** Of all groups, the records whose keys begin so. */
+  /** Yields the records of all groups whose keys start with `prefix`. */
   async *records(prefix = ''): AsyncGenerator<Stored> {
     const from = Buffer.from(prefix);
-    // No text has this byte.
+    // The byte 0xff never occurs in UTF-8.
     const range = prefix === '' ? {} : { from, until: Buffer.concat([from, Buffer.of(0xff)]) };
     for (const [group, store] of this.#read) {
       const snapshot = store.snapshot(group);
@@ -81,7 +83,7 @@ export class StoredRegion {
     }
   }
 
-  /** What groups say of their own places is newer than the records of their tables. */
+  /** Applies the key ranges that the groups store, which are newer than their tables' records. */
   learnRanges(): void {
     for (const group of this.#read.keys()) {
       const text = this.get(rangeKey, group);
@@ -89,7 +91,7 @@ export class StoredRegion {
     }
   }
 
-  /** Where a client would look for an item, or for an entry of an index. */
+  /** The group in which a client would look for an item or an index entry. */
   ownerOf(key: string): number {
     const owner = this.tables.ownerOf(tableOfKey(key), placeOfKey(key));
     return owner?.group ?? itemGroupOf(key, this.#configGroups);

@@ -1,12 +1,12 @@
-/** What clients saw, second by second. */
+/** Counts the responses that clients receive, second by second. */
 import type { Clock } from '../../world/clock.ts';
 import type { Call } from './endpointCalls.ts';
 
 export interface Second {
-  /** Requests that were told their outcome, a refused condition too. */
+  /** Requests with a known outcome, including failed conditions. */
   answered: number;
   errors: number;
-  /** Of the requests that ended in it. */
+  /** The highest latency among the requests that finished in this second. */
   slowestMs: number;
 }
 
@@ -14,13 +14,13 @@ const reads = new Set(['GetItem', 'Query', 'TransactGetItems']);
 
 export class Tally {
   readonly seconds: Second[] = [];
-  /** By operation. */
+  /** Request counts by operation. */
   readonly requests: Record<string, number> = {};
-  /** By name. */
+  /** Error counts by error name. */
   readonly errors: Record<string, number> = {};
   readonly #clock: Clock;
   readonly #beganMs: number;
-  /** Acknowledged ones. */
+  /** The number of acknowledged writes. */
   writes = 0;
   #sinceTaken = { errors: 0, slowestMs: 0 };
 
@@ -29,12 +29,12 @@ export class Tally {
     this.#beganMs = clock.nowMs();
   }
 
-  /** Since it began. */
+  /** The time since the tally was created. */
   get nowMs(): number {
     return this.#clock.nowMs() - this.#beganMs;
   }
 
-  /** What clients saw since this was last asked. */
+  /** Returns the errors and the highest latency since the previous call. */
   take(): { readonly errors: number; readonly slowestMs: number } {
     const taken = this.#sinceTaken;
     this.#sinceTaken = { errors: 0, slowestMs: 0 };

@@ -1,4 +1,7 @@
-/** A game day as pictures: a lane for each node, and below them what clients saw. Long days take several strips. */
+/**
+ * Draws a game day's timeline as SVG: a lane for each node, above a chart of client requests. A
+ * long run is divided into several strips.
+ */
 import type { Host } from '../local/devLayout.ts';
 import { escaped } from './markup.ts';
 import { figure, roundLine } from './report.ts';
@@ -16,17 +19,17 @@ const barsMax = 300;
 interface Strip {
   readonly fromS: number;
   readonly spanS: number;
-  /** In the order of their lanes. */
+  /** The hosts, in the order of their lanes. */
   readonly hosts: readonly Host[];
   readonly bars: readonly Bar[];
-  /** Requests a second that fill the height. */
+  /** The requests per second that fill the chart's height. */
   readonly peak: number;
 }
 
 interface Bar {
   readonly fromS: number;
   readonly untilS: number;
-  /** In a second. */
+  /** `answered` and `errors` are averages per second. */
   readonly answered: number;
   readonly errors: number;
 }

@@ -1,4 +1,4 @@
-/** The traffic of a small shop, through DynamoDB's protocol: see orders.ts and bank.ts. */
+/** Generates the traffic of a small shop through the DynamoDB API; see orders.ts and bank.ts. */
 import { isDeepStrictEqual } from 'node:util';
 import { randomName } from '../../world/random.ts';
 import { Bank, bankTable } from './bank.ts';
@@ -17,13 +17,13 @@ export interface TrafficOptions {
   readonly call: Call;
   readonly seed: number;
   readonly clients: number;
-  readonly waiting: Waiting;
+  readonly waiter: Waiting;
   readonly findings: Findings;
   /** With a history, clients also contend for registers, and their calls are recorded. */
   readonly history?: HistorySink | undefined;
 }
 
-/** All items that a table has stored. */
+/** Returns all the items that a table stores. */
 export type ItemsOf = (table: string) => Promise<readonly ItemJson[]>;
 
 const mix = {
@@ -37,7 +37,7 @@ const mix = {
   count: 1,
   visit: 2,
 };
-/** A customer thinks up to so long between two requests. */
+/** A customer pauses for up to this long between two requests. */
 const thinkMsMax = 100;
 
 export class Traffic {
@@ -64,11 +64,14 @@ export class Traffic {
   }
 
   #customer(name: string, call = this.#o.call): Customer {
-    const { seed, waiting, findings } = this.#o;
-    return { name, dice: new Dice(seed, name), call, waiting, findings };
+    const { seed, waiter, findings } = this.#o;
+    return { name, dice: new Dice(seed, name), call, waiter, findings };
   }
 
-  /** Makes the tables, and what the first transaction of a region needs. */
+  /**
+   * Creates the tables and accounts, and runs one transfer to set up what a region's first
+   * transaction needs.
+   */
   async prepare(): Promise<void> {
     const owner = this.#customer('owner');
     const { orders, ...keyedById } = this.tables;
@@ -77,7 +80,7 @@ export class Traffic {
       if (answer.is !== 'ok' && !answer.wasUnknown) throw new Error(`CreateTable: ${said(answer)}`);
     }
     for (const TableName of Object.values(this.tables)) {
-      await owner.waiting.until(async () => {
+      await owner.waiter.until(async () => {
         const { body } = await owner.call('DescribeTable', { TableName });
         return body.Table?.TableStatus === 'ACTIVE' ? undefined : `${TableName} is not ACTIVE`;
       });
@@ -104,32 +107,36 @@ export class Traffic {
         await this.#bank[deed](customer);
       else await orders[deed]();
       await this.registers?.use(customer);
-      await customer.waiting.pause(customer.dice.between(0, thinkMsMax));
+      await customer.waiter.pause(customer.dice.between(0, thinkMsMax));
     }
   }
 
-  /** Throws what a customer has given up for. */
+  /** Rethrows the first error that made a customer stop. */
   check(): void {
     if (this.#failure !== undefined) throw this.#failure.error;
   }
 
-  /** Afterwards the outcome of every write is known, and no transfer is half done. */
+  /**
+   * Stops the customers. Afterwards the outcome of every write is known, and no transfer is half
+   * done.
+   */
   async end(): Promise<void> {
     this.#isEnding = true;
     await Promise.all(this.#running);
     this.check();
     const auditor = this.#customer('auditor');
-    // Any one may be cancelled, and a region that cancels all of them has right books.
-    await auditor.waiting.until(async () => {
+    // Require one transfer to commit. Any single transfer may be cancelled, but a region that
+    // cancelled all of them would also balance its books.
+    await auditor.waiter.until(async () => {
       return (await this.#bank.transfer(auditor)) ? undefined : 'no transfer commits';
     });
-    await auditor.waiting.until(async () => {
+    await auditor.waiter.until(async () => {
       return (await this.#bank.count(auditor)) ? undefined : 'an account is still locked';
     });
     await this.registers?.readAll(auditor);
   }
 
-  /** Holds what is stored to what customers were told. */
+  /** Checks the stored data against the responses that customers received. */
   async audit(itemsOf: ItemsOf): Promise<void> {
     const { findings } = this.#o;
     this.#bank.audit(await itemsOf(this.tables.bank), findings);

@@ -1,6 +1,8 @@
 /**
- * The end of a game day: the region comes to rest, is scrubbed and stopped, and its folders are read.
- * What must hold: what is judged is what the disks hold, not what a process says of it.
+ * The final phase of a game day: waits for the region to settle, scrubs it, stops it, and verifies
+ * its data folders.
+ *
+ * Invariant: the checks examine what the disks hold, not what a process reports about them.
  */
 import { securedWire } from '../../world/wire.ts';
 import type { RegionStatus } from '../control/regionStatus.ts';
@@ -22,13 +24,13 @@ export interface Inventory {
   readonly tables: number;
   readonly items: number;
   readonly indexEntries: number;
-  /** The store's own, and keys outside of tables. */
+  /** The database's internal records, and keys outside any table. */
   readonly otherRecords: number;
 }
 
-/** What is known of tables alone where DynamoDB's operations are: see src/api/validItems.ts. */
+/** The knowledge about tables that only the API layer has; see src/api/validItems.ts. */
 export interface TableRules {
-  /** Where groups keep what global indexes have still to follow. */
+  /** The key range in which groups queue the pending updates of global indexes. */
   readonly marks: { readonly from: string; readonly until: string };
   readonly verify: (
     stored: StoredRegion,
@@ -41,17 +43,17 @@ export interface VerificationOptions extends Running {
   readonly machines: Machines;
   readonly traffic: Traffic;
   readonly rules: TableRules;
-  readonly waiting: Waiting;
+  readonly waiter: Waiting;
   readonly findings: Findings;
   readonly signal: AbortSignal;
 }
 
 async function indexesFed(o: VerificationOptions): Promise<void> {
-  const { region, keys, rules, waiting } = o;
+  const { region, keys, rules, waiter } = o;
   const groups = region.groups.length;
   const client = connect(region.nodes, groups, { region: region.region, wire: securedWire(keys) });
   const items = new ItemClient(client, groups);
-  await waiting
+  await waiter
     .until(async () => {
       for (const { group } of (await statusOf(o)).groups) {
         const ask = { ...rules.marks, group, isEventual: false, itemsMax: 1 };
@@ -64,7 +66,7 @@ async function indexesFed(o: VerificationOptions): Promise<void> {
     .finally(() => client.close());
 }
 
-/** Log replicas that stand for lost copies have made way for new ones. */
+/** Checks that every log replica that substituted for a lost storage replica has been replaced. */
 function incomplete({ region }: Running, { groups }: RegionStatus): string | undefined {
   const hasOwn = (group: number): boolean =>
     region.groups.some(
@@ -80,7 +82,7 @@ async function scrubbed(o: VerificationOptions): Promise<void> {
   const { keys, signal, findings } = o;
   const region = withPlaced(o.region, await nodeStatuses(o.region, keys));
   let left = region.groups.map(({ number }) => number);
-  await o.waiting.until(async () => {
+  await o.waiter.until(async () => {
     const { groups } = await scrub({ region, keys, signal, groups: left });
     const open = groups.filter(
       ({ verdict }) => verdict === 'partial' && region.archive !== undefined,
@@ -95,27 +97,28 @@ async function scrubbed(o: VerificationOptions): Promise<void> {
   });
 }
 
-/** Ends all processes, once nothing is under way; tells who has which copies then. */
+/** Stops all processes once no work is in progress, and returns which nodes store each group. */
 async function broughtToRest(o: VerificationOptions): Promise<Copies> {
-  const { machines, waiting } = o;
+  const { machines, waiter } = o;
   await indexesFed(o);
-  await machines.stop(['endpoint'], waiting);
-  await waiting.until(async () => {
+  await machines.stop(['endpoint'], waiter);
+  await waiter.until(async () => {
     const status = await statusOf(o);
     return unsettled(status) ?? incomplete(o, status);
   });
-  await machines.stop(machines.services, waiting);
+  await machines.stop(machines.services, waiter);
   await scrubbed(o);
   let groups: RegionStatus['groups'] = [];
-  await waiting.until(async () => {
+  await waiter.until(async () => {
     const status = await statusOf(o);
     ({ groups } = status);
-    // A copy that the control plane began in its last moment becomes no member any more.
+    // Ignore a copy that the control plane started just before it stopped: it will never become a
+    // member.
     return unsettled({ ...status, groups: groups.map((group) => ({ ...group, copying: [] })) });
   });
   await machines.stop(
     o.region.nodes.map(({ id }) => id),
-    waiting,
+    waiter,
   );
   return new Map(
     groups.map(({ group, members }) => {

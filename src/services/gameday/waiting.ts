@@ -1,8 +1,12 @@
-/** How a game day waits. What must hold: no wait outlasts its limit, nor a Ctrl-C. */
+/**
+ * Pauses and polling for a game day.
+ *
+ * Invariant: every wait ends at its timeout or on Ctrl-C.
+ */
 import { sleep } from '../../world/clock.ts';
 import type { Clock } from '../../world/clock.ts';
 
-/** The region did not get where it should in time. */
+/** The region did not reach the expected state in time. */
 export class Stuck extends Error {
   override readonly name = 'Stuck';
 }
@@ -26,7 +30,10 @@ export class Waiting {
     this.#signal.throwIfAborted();
   }
 
-  /** `missing` says what is still waited for; undefined: nothing. */
+  /**
+   * Polls until `missing` returns undefined. Until then it returns a description of what is being
+   * waited for.
+   */
   async until(missing: () => Promise<string | undefined> | string | undefined): Promise<void> {
     const endMs = this.clock.nowMs() + this.#patienceMs;
     for (let why = await missing(); why !== undefined; why = await missing()) {

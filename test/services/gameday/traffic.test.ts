@@ -35,9 +35,9 @@ const unanswered: Call = async (...request) => {
 
 /** His next requests go to `faults`, one each. */
 function customerOf(name: string, faults: Call[]): Customer {
-  const waiting = new Waiting(realClock, new AbortController().signal, 120_000);
+  const waiter = new Waiting(realClock, new AbortController().signal, 120_000);
   const call: Call = (...request) => (faults.shift() ?? calls.call)(...request);
-  return { name, dice: new Dice(1, name), call, waiting, findings: new Findings() };
+  return { name, dice: new Dice(1, name), call, waiter, findings: new Findings() };
 }
 
 const failed = ({ findings }: Customer): readonly string[] =>
@@ -110,8 +110,8 @@ it('does not end a day on which no transfer commits', async () => {
   const conflict = cancelled('TransactionConflict', 'None', 'None');
   const call: Call = (operation, input) =>
     (operation === 'TransactWriteItems' ? conflict : calls.call)(operation, input);
-  const waiting = new Waiting(realClock, new AbortController().signal, 0);
-  const traffic = new Traffic({ call, seed: 1, clients: 0, waiting, findings: new Findings() });
+  const waiter = new Waiting(realClock, new AbortController().signal, 0);
+  const traffic = new Traffic({ call, seed: 1, clients: 0, waiter, findings: new Findings() });
   await expect(traffic.end()).rejects.toThrow('no transfer commits');
 });
 
