@@ -1,4 +1,4 @@
-/** Where an endpoint is asked, as people type it: its URL, or HOST:PORT for plain HTTP. */
+/** Parses an endpoint's address as a user types it: a URL, or HOST:PORT for plain HTTP. */
 import type { Address } from '../../world/wire.ts';
 import { readAddress } from '../region/readAddress.ts';
 
@@ -14,7 +14,7 @@ function ofUrl(typed: string): EndpointAddress | undefined {
   return address && { ...address, isHttps };
 }
 
-/** Throws a SyntaxError. */
+/** Throws a SyntaxError if the text is not a valid address. */
 export function endpointAt(typed: string): EndpointAddress {
   const address = typed.includes('://') ? ofUrl(typed) : readAddress(typed);
   if (address !== undefined) return address;

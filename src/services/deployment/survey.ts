@@ -1,4 +1,9 @@
-/** Which program each process of a region runs, and what its nodes have pinned. What must hold: nothing is changed. */
+/**
+ * Surveys which version each process of a region runs, and which storage formats its nodes have
+ * pinned.
+ *
+ * Invariant: a survey changes nothing.
+ */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Kept } from '../../protocol/deployment.ts';
@@ -19,17 +24,21 @@ import type { Program } from '../region/formats.ts';
 import type { NodeEntry, RegionConfig } from '../region/regionConfig.ts';
 import type { EndpointAddress } from './endpointAddress.ts';
 
-/** What a process does not tell is left out: programs of before the pins tell no version. */
+/**
+ * Fields that a process does not report are absent. Releases from before format pinning report no
+ * version.
+ */
 export interface Surveyed extends Partial<Program>, Partial<Kept> {
   readonly name: string;
   readonly role: 'node' | 'metadata' | 'endpoint' | 'control';
   /**
-   * `silent`: nothing listens at its address. `stopped`: the same, and its folder was read. `unknown`: asking it
-   * failed in another way, which `reasons` tells, so it may well run.
+   * `silent` means that nothing listens at the process's address, and `stopped` that in addition
+   * its data folder was read. `unknown` means that the request failed in another way, given in
+   * `reasons`, so the process may well be running.
    */
   readonly state: 'ready' | 'unready' | 'stopped' | 'silent' | 'unknown';
   readonly reasons?: readonly string[];
-  /** Of a node that runs: those that it has a link to. */
+  /** For a running node, the nodes that it is connected to. */
   readonly peers?: readonly string[];
 }
 
@@ -41,9 +50,9 @@ export interface Survey {
 export interface SurveyOptions {
   readonly region: RegionConfig;
   readonly keys: KeyRing | undefined;
-  /** Where folders of nodes may lie. */
+  /** The directory that may contain the nodes' data folders. */
   readonly folder: string | undefined;
-  /** No config lists them. */
+  /** The caller supplies the endpoints, because the config does not list them. */
   readonly endpoints: readonly EndpointAddress[];
 }
 
@@ -52,7 +61,7 @@ async function programAt(http: Address, o: FetchOptions): Promise<Partial<Progra
   return told?.program ?? {};
 }
 
-/** A refused connection alone shows that a process does not run. */
+/** Only a refused connection proves that a process is not running. */
 function unanswered(error: unknown): Pick<Surveyed, 'state' | 'reasons'> {
   const { code, message } = error as NodeJS.ErrnoException;
   if (code === 'ECONNREFUSED') return { state: 'silent' };
@@ -64,7 +73,7 @@ async function running(entry: NodeEntry, status: NodeStatus, keys?: KeyRing): Pr
   const { reads, pinned, inUse } = toldIn(status.terms);
   const bears = status.groups.some(({ group }) => group > placedAfter);
   const least = bears ? formatOf('groups of tables') : 0;
-  // The first release has no such page: its groups tell.
+  // The first release has no readiness page, so its readiness is judged by its groups instead.
   const isReady = await fetchPage(entry.http, '/ready', { keys }).then(
     () => true,
     (error: Error) => error.message === 'status 404',
@@ -127,7 +136,7 @@ export async function survey({ region, keys, folder, endpoints }: SurveyOptions)
   const nodes = region.nodes.flatMap((entry, i) => {
     const told = seen[i];
     if (told !== undefined) return running(entry, told, keys);
-    // With no answer at all, the members are those that the region began with.
+    // If no node responds, `members` only has the region's initial members, which proves nothing.
     const hasLeft = entry.leaving === true && !(members.has(entry.id) && seen.some(Boolean));
     return hasLeft ? [] : notAnswering(entry.id, errors.get(entry.http), folder);
   });

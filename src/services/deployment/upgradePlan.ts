@@ -1,4 +1,7 @@
-/** Whether a program may take the place of those that a region runs, in which order, and who may go now. Pure. */
+/**
+ * Plans a rolling upgrade or rollback: whether the target version may replace those that a region
+ * runs, in which order, and which process may be stopped now. The functions are pure.
+ */
 import { start, stop } from '../../protocol/deployment.ts';
 import { formatText } from '../region/formats.ts';
 import type { Program } from '../region/formats.ts';
@@ -6,24 +9,30 @@ import type { Survey, Surveyed } from './survey.ts';
 
 export interface UpgradePlan {
   readonly region: string;
-  /** The program that is asked about; without a version: any that reads so far. */
+  /**
+   * The version to deploy. Without `version`, it stands for any release that reads formats up to
+   * `reads`.
+   */
   readonly target: Pick<Program, 'reads'> & Partial<Program>;
-  /** `stopped`: nothing runs, and all may be replaced at once. */
+  /** `stopped` means that no node is running, so all may be replaced at once. */
   readonly verdict: 'go' | 'wait' | 'done' | 'stopped' | 'refused';
-  /** Of `go` and `wait`: who is next. */
+  /** For `go` and `wait`, the process to replace next. */
   readonly next?: string;
-  /** Of `wait` and `refused`. */
+  /** The reasons for `wait` or `refused`. */
   readonly reasons: readonly string[];
-  /** The newest format that may have been written, as far as nodes say. */
+  /** The newest format that may have been written, according to the nodes. */
   readonly inUse: number;
-  /** Programs that read so far can be gone back to. */
+  /** The region can be rolled back to any version that reads this format. */
   readonly backTo: number;
-  /** Of the processes that do not run the target yet. */
+  /** The processes that do not run the target yet, in the order in which to replace them. */
   readonly order: readonly string[];
   readonly processes: readonly Surveyed[];
 }
 
-/** The control plane comes last: it begins what earlier endpoints do not understand, such as splits. */
+/**
+ * The control plane comes last, because it starts operations that earlier endpoints do not
+ * understand, such as splits.
+ */
 const roles: readonly Surveyed['role'][] = ['node', 'metadata', 'endpoint', 'control'];
 const reasonsMax = 8;
 const ifItIsOff =
@@ -35,11 +44,11 @@ const isRunning = ({ state }: Surveyed): boolean => state === 'ready' || state =
 function runs({ state, version, reads }: Surveyed, target: UpgradePlan['target']): boolean {
   if (state === 'silent' || state === 'unknown') return false;
   if (target.version !== undefined) return version === target.version && reads === target.reads;
-  // Of earlier programs the nodes alone tell what they read.
+  // In early releases, only the nodes report which formats they read.
   return reads === target.reads || (reads === undefined && version === undefined);
 }
 
-/** The precedence of semantic versions: a prerelease comes before its release. */
+/** Compares by semantic version precedence, in which a prerelease comes before its release. */
 function isLaterVersion(version: string, other: string): boolean {
   const partsOf = (text: string): readonly string[] => /^([^-+]*)-?([^+]*)/.exec(text)!.slice(1);
   const compare = (a = '', b = ''): number => a.localeCompare(b, 'en', { numeric: true });
@@ -49,7 +58,10 @@ function isLaterVersion(version: string, other: string): boolean {
   return otherPrerelease !== '' && (prerelease === '' || compare(prerelease, otherPrerelease) > 0);
 }
 
-/** Versions decide between programs that read the same formats. */
+/**
+ * Whether the target is older than a running process. The version decides only if both read the
+ * same formats.
+ */
 const goesBack = ({ processes }: Survey, target: UpgradePlan['target']): boolean =>
   processes.some(({ reads = 0, version }) => {
     if (reads !== target.reads) return reads > target.reads;
@@ -63,14 +75,15 @@ function orderOf(survey: Survey, target: UpgradePlan['target']): readonly Survey
   const rank = ({ role }: Surveyed): number => (isBack ? -1 : 1) * roles.indexOf(role);
   const leads = ({ name }: Surveyed): number =>
     status.nodes.find(({ node }) => node === name)?.leads ?? 0;
-  // A node that is down or unwell is missed least; else the one with the fewest groups to hand over.
+  // A node that is down or not ready goes first, because it is missed least. Next is the one with
+  // the fewest groups to hand over.
   const weight = (each: Surveyed): number => (each.state === 'ready' ? leads(each) : -1);
   return processes
     .filter((each) => !runs(each, target))
     .sort((a, b) => rank(a) - rank(b) || weight(a) - weight(b));
 }
 
-/** Undefined: it is ready. */
+/** Returns undefined if the process is ready. */
 function whyNotReady({ name, state, reasons = [] }: Surveyed): string | undefined {
   if (state === 'ready') return undefined;
   if (state === 'unready') return `${name} is not ready: ${reasons.join('; ')}`;
@@ -82,7 +95,10 @@ function whyNotReady({ name, state, reasons = [] }: Surveyed): string | undefine
 const reasonsOf = (processes: readonly Surveyed[]): readonly string[] =>
   processes.flatMap((each) => whyNotReady(each) ?? []).slice(0, reasonsMax);
 
-/** Why another node cannot be counted on while this one is away; undefined: it can. */
+/**
+ * Returns why another node cannot be relied on while the node `going` is stopped, or undefined if
+ * it can.
+ */
 function whyNotUp(other: Surveyed, { status }: Survey, going: string): string | undefined {
   if (other.state !== 'ready') return whyNotReady(other);
   const { name, peers } = other;
@@ -92,7 +108,7 @@ function whyNotUp(other: Surveyed, { status }: Survey, going: string): string | 
     if (leader === '') return `group ${group} has no leader`;
     if (own.phase === 'down' || own.phase === 'damaged')
       return `${name} has no complete replica of group ${group}`;
-    // The one that goes may be all that joins two others.
+    // The node to be stopped may be the only link between two others.
     const staying = members.map(({ node }) => node).filter((node) => node !== going);
     const apart = staying.find((node) => node !== name && peers?.includes(node) === false);
     if (apart !== undefined) return `${name} has no connection to ${apart}`;
@@ -100,11 +116,11 @@ function whyNotUp(other: Surveyed, { status }: Survey, going: string): string | 
   return undefined;
 }
 
-/** None: it may be stopped now. */
+/** Returns an empty list if the process may be stopped now. */
 function reasonsToWait(next: Surveyed, survey: Survey, inUse: number): readonly string[] {
   if (next.state === 'unknown') return reasonsOf([next]);
   if (next.role !== 'node' || !isRunning(next)) return [];
-  // The others refuse it already, and are not ready as long as it knocks.
+  // The other nodes already reject this node, and are not ready for as long as it keeps connecting.
   if ((next.reads ?? inUse) < inUse) return [];
   const others = survey.processes.filter(({ role, name }) => role === 'node' && name !== next.name);
   const whys = others.map((other) => whyNotUp(other, survey, next.name));
@@ -112,7 +128,7 @@ function reasonsToWait(next: Surveyed, survey: Survey, inUse: number): readonly 
   return [...new Set(whys.flatMap((why) => why ?? []))].slice(0, reasonsMax);
 }
 
-/** `asked`: the process to be stopped next, whatever it runs. */
+/** `asked` names the process to stop next, regardless of the version that it runs. */
 export function upgradePlan(
   survey: Survey,
   target: UpgradePlan['target'],
@@ -120,7 +136,7 @@ export function upgradePlan(
 ): UpgradePlan {
   const inUse = Math.max(0, ...survey.processes.map((each) => each.inUse ?? 0));
   const backTo = Math.max(0, ...survey.processes.map((each) => each.pinned ?? 0));
-  // Pins spread: what one node has pinned the others have a moment later.
+  // Pins propagate: a format that one node has pinned is pinned by the others a moment later.
   const takesTarget =
     start({ pinned: backTo, inUse }, { reads: target.reads, others: [] }) !== undefined;
   const order = takesTarget ? orderOf(survey, target) : [];
@@ -138,7 +154,8 @@ export function upgradePlan(
   if (nodes.every(({ state }) => state === 'stopped'))
     return { ...plan, verdict: 'stopped', order: [] };
   const unknown = nodes.filter(({ state }) => state === 'unknown');
-  // What it has pinned is not known either; nothing of that matters to a later program of a service.
+  // The pins of a node in an unknown state are unknown too. They do not matter when only a service
+  // is being upgraded.
   const isService = processes.some(({ name, role }) => name === asked && role !== 'node');
   if (unknown.length > 0 && !(isService && !goesBack(survey, target)))
     return { ...plan, verdict: 'wait', reasons: [...reasonsOf(unknown), ifItIsOff] };

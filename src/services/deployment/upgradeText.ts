@@ -1,4 +1,4 @@
-/** The plan of an upgrade as it is shown to a person. */
+/** Formats an upgrade plan as text. */
 import { formatText } from '../region/formats.ts';
 import type { Surveyed } from './survey.ts';
 import type { UpgradePlan } from './upgradePlan.ts';

@@ -1,8 +1,12 @@
 /**
- * How a group keeps what a global table knows of an item: its stamp, a mark for each region that may lack it,
- * and what this region has promised and accepted. What must hold: each stands at its item's place, as if in
- * another table, so that splits, copies and the archive take it along; a stamp counts only for the text that
- * it was written with.
+ * The records that a group stores alongside an item of a global table: the item's stamp (the time
+ * and region of its last write), a mark for each region that may lack that write, and this region's
+ * Paxos promise and accepted proposal.
+ *
+ * Invariants:
+ * - Each record has its item's key hash, as if in another table, so that splits, replica copies and
+ *   the archive include it.
+ * - A stamp is valid only for the item text that it was written with.
  *
  * Dropping a tombstone is unsafe even when all replicas have it: a delayed copy could resurrect the
  * item, and a region with a slow clock could lose its next write. Collection would need a
@@ -18,22 +22,25 @@ import type { KeyValue } from '../../protocol/replication/commandLog.ts';
 import { inTable, tablePrefixOf } from '../../storage/placement.ts';
 import { valueBytesMax } from '../requests/texts.ts';
 
-/** Of the latest writes of an item of the strong kind, so many are remembered. */
+/** How many of its latest writers an item of a strongly consistent table remembers. */
 export const writersMax = 16;
 
 export const copySchema = z.object({
   time: z.number().int().safe(),
-  /** A name, and the mark of an expiry. */
+  /** A region's name, plus one character that marks an expiry. */
   region: z.string().max(65),
   value: z.string().max(valueBytesMax).nullable(),
-  /** By them a proposer that got no answer finds out whether its write was chosen; the latest first. */
+  /**
+   * The IDs of the latest writes, newest first. A proposer that got no response uses them to find
+   * out whether its write was chosen.
+   */
   writers: z.array(z.string().max(32)).max(writersMax).optional(),
 });
 
 export type Copy = z.infer<typeof copySchema>;
 export type CopyVote = Vote<Copy>;
 
-/** What a region answers to a proposer. `done`: a proposal is accepted. */
+/** A region's reply to a proposer. `done` means that the proposal was accepted. */
 export type Voted =
   | { readonly is: 'vote'; readonly vote: CopyVote }
   | { readonly is: 'refused'; readonly promised: number }
@@ -41,19 +48,25 @@ export type Voted =
 
 type Look = (key: string) => string | null;
 
-/** Ids of tables are hexadecimal: none begins like one of these. `own`: the id of this replica. */
+/**
+ * Derives the pseudo-table IDs for the records of the table replica `own`. Real table IDs are
+ * hexadecimal, so none starts with these letters.
+ */
 export function idsBeside(own: string): Record<'stamps' | 'promised' | 'accepted', string> {
   const rest = own.slice(1);
   return { stamps: `s${rest}`, promised: `p${rest}`, accepted: `v${rest}` };
 }
 
-/** What follows the id of its table in a key: the same in all regions. */
+/** The part of a key after its table ID, which is the same in all regions. */
 export const endOf = (key: string): string => key.slice(tablePrefixOf(key).length);
 
-/** Stamps, marks and votes begin with this: a range tells values, and no keys. */
+/**
+ * The header of every stamp, mark and vote. It repeats the key's suffix in `end`, because range
+ * reads return values but not keys.
+ */
 export interface Listed {
   readonly end: string;
-  /** Of the item's text; 0: it is deleted. */
+  /** The length of the item's text, or 0 if the item is deleted. */
   readonly length: number;
 }
 
@@ -70,7 +83,10 @@ const listed = (key: string, value: string | null): Listed => ({
 
 const digestOf = (value: string | null): number => (value === null ? -1 : crc32(value));
 
-/** Times of copies that no write has stamped: each loses to the next, and all to any write. */
+/**
+ * The times for copies that have no valid stamp. Each loses to the next, and all lose to any real
+ * write.
+ */
 const unstamped = { absent: -3, changed: -2, older: -1 };
 
 function stampedAt(key: string, { own }: Replicating, look: Look): Stamped | undefined {
@@ -78,7 +94,10 @@ function stampedAt(key: string, { own }: Replicating, look: Look): Stamped | und
   return text === null ? undefined : (JSON.parse(text) as Stamped);
 }
 
-/** An item that has changed behind its stamp is damaged, and gives way to any other region's. */
+/**
+ * Reads an item with its stamp. An item that no longer matches its stamp is damaged, and loses to
+ * any other region's copy.
+ */
 export function copyAt(key: string, of: Replicating, look: Look): Copy {
   const value = look(key);
   const stamped = stampedAt(key, of, look);
@@ -100,7 +119,7 @@ export function stampWrite(key: string, { own }: Replicating, { value, ...stamp 
   return { key: inTable(key, idsBeside(own).stamps), value: JSON.stringify(stamped) };
 }
 
-/** `others`: the ids of replicas. */
+/** `others` holds the table IDs of the replicas in other regions. */
 export function markWrites(
   key: string,
   others: readonly string[],
@@ -117,7 +136,7 @@ interface Written {
   readonly value: string | null;
 }
 
-/** What a client's write of an item brings with it, in the same entry of the log. */
+/** The stamp and marks that accompany a client's write, in the same log entry. */
 export function replicaWrites(
   key: string,
   { indexing, value }: Written,
@@ -125,7 +144,8 @@ export function replicaWrites(
 ): readonly KeyValue[] {
   if (indexing?.replicas === undefined) return none;
   const { replicas, atMs } = indexing;
-  // As other regions have stamped an item that is older than its global table.
+  // An item that is older than its global table gets the same default stamp that other regions gave
+  // it.
   const before = stampedAt(key, replicas, look) ?? { ...unwritten, region: replicas.region };
   const copy =
     replicas.isExpiry === true
@@ -134,7 +154,7 @@ export function replicaWrites(
   return [stampWrite(key, replicas, copy), ...markWrites(key, replicas.others, value)];
 }
 
-/** Of the strong kind, the time of a copy is its version. */
+/** In a strongly consistent table, a copy's `time` is its version number. */
 const versionOf = ({ time }: Copy): number => Math.max(0, time);
 
 export const voteFor = (copy: Copy, ballot = learned): CopyVote => ({
@@ -161,12 +181,15 @@ export function acceptorAt(key: string, of: Replicating, look: Look): State<Copy
   };
 }
 
-/** The item is not escaped, so that the largest one fits. */
+/** The item follows the header unescaped, so that the largest item still fits. */
 function acceptedText(key: string, { ballot, write: { value, ...stamp } }: CopyVote): string {
   return `${JSON.stringify({ ...listed(key, value), ballot, stamp })}\n${value ?? ''}`;
 }
 
-/** A vote that is learned is the item itself. */
+/**
+ * The writes that persist a change of the acceptor's state. A learned vote needs no record, because
+ * it is the item itself.
+ */
 export function acceptorWrites(
   key: string,
   { own }: Replicating,

@@ -1,6 +1,9 @@
 /**
- * Calls from one region to the endpoints of another, over HTTP. What must hold: a call is taken only where it
- * was signed with the operator's secret, lately, by a region of his file and for this one.
+ * Sends calls from one region to the endpoints of another over HTTP, and authenticates incoming
+ * calls.
+ *
+ * Invariant: a call is accepted only if it was recently signed with the operator's secret, comes
+ * from a region in the regions file, and is addressed to this region.
  */
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
@@ -11,9 +14,14 @@ import type { RegionsConfig } from './regionsFile.ts';
 
 const header = 'x-triad-region';
 const skewMs = 5 * 60_000;
-/** How a reply begins that tells of trouble: with one table, or with the endpoint itself. */
+/**
+ * Matches a reply that reports a server error, which may concern one table or the endpoint itself.
+ */
 const trouble = /^\{"is":"error","status":5/;
-/** One that tells of nothing else for so long is passed over; members greet one another every second. */
+/**
+ * An endpoint that returns nothing but server errors for this long is skipped. The regions of a
+ * table exchange heartbeats every second.
+ */
 const troubledMs = 5_000;
 
 const signatureOf = (secret: string, about: string, body: string | Buffer): Buffer =>
@@ -22,7 +30,7 @@ const signatureOf = (secret: string, about: string, body: string | Buffer): Buff
 export interface HttpRegionsOptions {
   readonly own: string;
   readonly config: { readonly current: RegionsConfig };
-  /** Of the wall clock. */
+  /** Reads the wall clock. */
   readonly nowMs: () => number;
 }
 
@@ -30,9 +38,12 @@ export class HttpRegions implements RegionWire {
   readonly own: string;
   readonly #o: HttpRegionsOptions;
   readonly #posts = new Posts();
-  /** By region, how often an endpoint has failed: the next one is called then. */
+  /**
+   * The number of endpoint failures for each region. Each failure moves calls to the region's next
+   * endpoint.
+   */
   readonly #failures = new Map<string, number>();
-  /** By region, when it last served a call. */
+  /** When each region last served a call successfully. */
   readonly #servedMs = new Map<string, number>();
 
   constructor(o: HttpRegionsOptions) {

@@ -1,7 +1,10 @@
 /**
- * Reads and writes of one item of a strongly consistent table; spec: specs/global/StrongTable.tla. What
- * must hold: a write is done once at most, and is told to have failed only where it never will be done; what
- * is told to a client was learned by this region before.
+ * The Paxos proposer that reads and writes one item of a strongly consistent global table; spec:
+ * specs/global/StrongTable.tla.
+ *
+ * Invariants:
+ * - A write is applied at most once, and is reported as failed only if it can never be applied.
+ * - This region has learned a version before a client sees it.
  *
  * Versions list their last 16 writers so that proposers can resolve unknown outcomes. Consistent
  * reads first settle open proposals.
@@ -14,7 +17,10 @@ import { OutcomeUnknown, Unavailable } from '../requests/client.ts';
 import { writersMax } from './copies.ts';
 import type { Copy, CopyVote, Voted } from './copies.ts';
 
-/** Without a ballot the vote is only told; without a proposal the ballot is to be promised. */
+/**
+ * Without a ballot, the request only reads the vote. With a ballot it is a Prepare, and with a
+ * proposal too it is an Accept.
+ */
 export interface VoteAsked {
   readonly ballot?: number | undefined;
   readonly proposal?: Copy | undefined;
@@ -24,33 +30,42 @@ export type Acceptor = (asked: VoteAsked) => Promise<Voted>;
 
 export interface ProposerOptions {
   readonly region: string;
-  /** Of every quorum: a region that is still being filled knows too little to be trusted beside a third. */
+  /**
+   * This region's acceptor is part of every quorum, because a region that is still being backfilled
+   * knows too little to form one with a third region.
+   */
   readonly own: Acceptor;
   readonly others: readonly Acceptor[];
-  /** Makes a chosen version the item of this region. */
+  /** Stores a chosen version as this region's item. */
   readonly learn: (chosen: Copy) => Promise<void>;
   readonly clock: Clock;
-  /** Of the wall clock: it only spares most proposers a refusal. */
+  /**
+   * Reads the wall clock. Ballots start from it, which only spares most proposers a refusal and is
+   * not needed for safety.
+   */
   readonly nowMs: () => number;
 }
 
-/** Other regions have been at the item all the time. Nothing was written. */
+/** Other regions kept contending for the item. Nothing was written. */
 export class Contended extends Unavailable {
   override readonly name = 'Contended';
 }
 
-/** After so many rounds a write gives up, unless it has been proposed; then it goes on to find out. */
+/**
+ * A write gives up after this many rounds. Once it has been proposed, it continues for longer to
+ * find out its outcome.
+ */
 const roundsMax = 4;
 const roundsInDoubtMax = 12;
-/** Proposers that have met wait for up to so long, times the number of rounds. */
+/** After a conflict, a proposer waits for up to this long multiplied by the round number. */
 const backOffMs = 20;
 const writerBytes = 6;
 
-/** What becomes of an item; undefined: it stays as it is. */
-type Decide = (seen: string | null) => string | null | undefined;
+/** Computes an item's new value from its current one. Returns undefined to leave it unchanged. */
+type Decide = (previous: string | null) => string | null | undefined;
 
 interface Proposed {
-  readonly seen: string | null;
+  readonly previous: string | null;
   readonly copy: Copy;
 }
 
@@ -59,19 +74,19 @@ export class Proposer {
   #ballot = 0;
   /** The version that this region is known to have. */
   #known = 0;
-  /** Of this proposer's write, while it may be chosen. */
+  /** This proposer's write, for as long as it may still be chosen. */
   #proposed: Proposed | undefined;
 
   constructor(o: ProposerOptions) {
     this.#o = o;
   }
 
-  /** Afterwards this region has every write that was acknowledged before. */
+  /** Afterwards this region has every write that was acknowledged before the call. */
   async read(): Promise<void> {
     const top = await this.#latest({});
     if (top?.ballot === learned) return this.#learn(top);
     for (let round = 1; round <= roundsInDoubtMax; round += 1) {
-      // Most often its own proposer is about to end it.
+      // Wait first, because the open proposal's own proposer is usually about to complete it.
       await this.#backOff(round);
       const later = await this.#latest({});
       if (later?.ballot === learned) return this.#learn(later);
@@ -83,12 +98,15 @@ export class Proposer {
     throw new Contended('an item is under continuous write contention from other regions');
   }
 
-  /** Gives the item that it was decided on. Throws `Unavailable` only where nothing was written. */
+  /**
+   * Returns the value that `decide` was applied to. Throws `Unavailable` only if nothing was
+   * written.
+   */
   async write(decide: Decide): Promise<string | null> {
     try {
       for (let round = 1; round <= (this.#proposed ? roundsInDoubtMax : roundsMax); round += 1) {
         const done = await this.#round(decide);
-        if (done !== undefined) return done.seen;
+        if (done !== undefined) return done.previous;
         await this.#backOff(round);
       }
       throw new Contended('an item is being written in another region');
@@ -98,7 +116,7 @@ export class Proposer {
     }
   }
 
-  async #round(decide: Decide): Promise<Pick<Proposed, 'seen'> | undefined> {
+  async #round(decide: Decide): Promise<Pick<Proposed, 'previous'> | undefined> {
     const top = await this.#settled();
     if (top === undefined) return undefined;
     const earlier = this.#proposed;
@@ -111,7 +129,7 @@ export class Proposer {
     }
     this.#proposed ??= this.#next(top, decide);
     const own = this.#proposed;
-    if (own === undefined) return { seen: top.write.value };
+    if (own === undefined) return { previous: top.write.value };
     return (await this.#choose(propose(top, this.#ballot, own.copy))) ? own : undefined;
   }
 
@@ -121,10 +139,13 @@ export class Proposer {
     const writers = [randomBytes(writerBytes).toString('base64url'), ...(write.writers ?? [])];
     const { region } = this.#o;
     const copy = { time: version + 1, region, value, writers: writers.slice(0, writersMax) };
-    return { seen: write.value, copy };
+    return { previous: write.value, copy };
   }
 
-  /** The latest version, chosen and learned here, with a promise for the next; undefined: another was faster. */
+  /**
+   * Returns the latest version, once it is chosen and learned here and a quorum has promised for
+   * the next one. Returns undefined if another proposer got ahead.
+   */
   async #settled(): Promise<CopyVote | undefined> {
     let top = await this.#prepare();
     if (top !== undefined && top.ballot !== learned) {
@@ -159,7 +180,10 @@ export class Proposer {
     return votes && latest(votes);
   }
 
-  /** The answers of this region and of the first other one; undefined: one of them has refused. */
+  /**
+   * Returns the replies of this region and of the first other region to respond, or undefined if
+   * either refused.
+   */
   async #quorum(asked: VoteAsked): Promise<readonly Voted[] | undefined> {
     const other = Promise.any(this.#o.others.map((ask) => ask(asked))).catch((cause: unknown) => {
       throw new Unavailable('no other region of the table answers', { cause });

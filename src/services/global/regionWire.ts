@@ -1,9 +1,10 @@
-/** How a region reaches the others, in any world. */
+/** The transport between regions, which is HTTP in production and is replaced in the simulator. */
 export interface RegionWire {
+  /** The name of this region. */
   readonly own: string;
-  /** Of all regions that the operator names, this one too. */
+  /** The names of all configured regions, including this one. */
   names(): readonly string[];
-  /** Gives the text of the answer. Whoever calls does not wait longer than `callMs`. */
+  /** Returns the text of the reply. Callers wait for at most `callMs`. */
   call(region: string, text: string): Promise<string>;
 }
 

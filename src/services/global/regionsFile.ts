@@ -1,6 +1,8 @@
 /**
- * The regions that may share tables, as their operator names them in one file for all. What must hold: an
- * endpoint calls no address but these; what leaves this machine is encrypted.
+ * Reads the regions file, in which the operator lists all the regions that may share tables.
+ *
+ * Invariants: an endpoint calls only the addresses in this file, and all traffic that leaves this
+ * machine is encrypted.
  */
 import { z } from 'zod/v3';
 import { FileAgain } from '../../world/fileAgain.ts';
@@ -22,9 +24,12 @@ const endpoint = z
   .refine(isSafe, 'expected an https:// URL, or an http:// URL on this machine');
 
 const schema = z.strictObject({
-  /** Calls are signed with the first, and taken with any: so a secret can be replaced while all run. */
+  /**
+   * Calls are signed with the first secret and accepted with any, so a secret can be rotated
+   * without downtime.
+   */
   secrets: z.array(z.string().min(secretLengthMin)).min(1),
-  /** By their names, their endpoints. */
+  /** The endpoint URLs of each region, by its name. */
   regions: z
     .record(
       z.string().regex(/^[a-z0-9][a-z0-9-]{0,63}$/, 'lower-case letters, digits and -'),
@@ -35,7 +40,7 @@ const schema = z.strictObject({
 
 export type RegionsConfig = z.infer<typeof schema>;
 
-/** The parser's own message would show a part of the secret. */
+/** Hides the parser's own error message, which could quote part of a secret. */
 function jsonIn(text: string): unknown {
   try {
     return JSON.parse(text);
@@ -55,7 +60,10 @@ function configIn(text: string, own: string): RegionsConfig {
   throw new Error(`it has no region ${own}. Pass --region with one of: ${names}`);
 }
 
-/** It is read again as it changes. `own`: the name of this region. Throws `BadConfig`. */
+/**
+ * Loads the file, and reloads it when it changes. `own` is this region's name. Throws `BadConfig`
+ * if the file is invalid.
+ */
 export function regionsFile(
   path: string,
   own: string,

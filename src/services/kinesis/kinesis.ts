@@ -1,6 +1,9 @@
 /**
- * The service that a region's config names for Kinesis destinations. What must hold: nothing but the name of a data
- * stream comes from a client; requests are bounded in time. Credentials come from where they usually do.
+ * The client for the Kinesis service that a region's config names for streaming destinations.
+ * Credentials come from the AWS SDK's default provider chain.
+ *
+ * Invariants: a DynamoDB client supplies only the name of the data stream, and every request has a
+ * timeout.
  */
 import type { KinesisClient, KinesisClientConfig } from '@aws-sdk/client-kinesis';
 import { realClock } from '../../world/clock.ts';
@@ -11,16 +14,16 @@ export interface KinesisRecord {
   readonly Data: Uint8Array;
 }
 
-/** Both throw `KinesisFailed`. */
+/** `check` and `put` throw `KinesisFailed` on failure. */
 export interface Kinesis {
-  /** Whether there is such a data stream. */
+  /** Checks that the data stream exists. */
   check(stream: string): Promise<void>;
-  /** Gives those that were not taken, as by a shard that has too much to do. */
+  /** Returns the records that were rejected, for example by a throttled shard. */
   put(stream: string, records: readonly KinesisRecord[]): Promise<readonly KinesisRecord[]>;
   close(): void;
 }
 
-/** `code`: all that clients are told of it. */
+/** `code` is the only detail of the failure that clients see. */
 export class KinesisFailed extends Error {
   override readonly name = 'KinesisFailed';
   readonly code: string;
@@ -32,14 +35,15 @@ export class KinesisFailed extends Error {
 }
 
 const answerMs = 10_000;
-/** Where the service is at hand a region need not be named. */
+/** A local Kinesis service does not need a region, but the SDK requires one. */
 const anyRegion = 'us-east-1';
 
-/** The client is loaded when it is first needed: it takes its time and memory. */
+/** Loads the SDK on first use, because that takes time and memory. */
 async function clientOf({ endpoint, region = anyRegion }: KinesisConfig): Promise<KinesisClient> {
   const { KinesisClient } = await import('@aws-sdk/client-kinesis');
   const { NodeHttpHandler } = await import('@smithy/node-http-handler');
-  // It would speak HTTP/2, which only subscriptions need, and few other servers have.
+  // Use HTTP/1.1. The SDK defaults to HTTP/2, which only subscriptions need and few compatible
+  // servers support.
   const config: KinesisClientConfig = {
     region,
     maxAttempts: 1,

@@ -1,11 +1,17 @@
-/** Where a region may listen that is made of another one, which may be running. */
+/**
+ * Chooses the listen addresses for a region that is restored from another, which may still be
+ * running.
+ */
 import type { Address } from '../../world/wire.ts';
 import type { RegionConfig } from '../region/regionConfig.ts';
 import { doorsOf } from '../region/regionFaults.ts';
 import { reachable } from '../region/regionKeys.ts';
 import { freePorts } from './freePorts.ts';
 
-/** On one machine the region itself may be running: another one gets other ports. */
+/**
+ * Returns the config with new free ports if all its addresses are on loopback, and otherwise
+ * unchanged.
+ */
 export async function besides(region: RegionConfig): Promise<RegionConfig> {
   if (reachable(region).length > 0) return region;
   const ports = await freePorts(doorsOf(region).length, region.control.host);

@@ -1,7 +1,7 @@
 /**
- * A local region's config: three zones with a storage node each, and a host for log replicas, on this
- * machine's loopback. It is made once for a folder and then read, so that a region comes back as it
- * was.
+ * Creates the config of a local region: three zones with one storage node each, plus a host for log
+ * replicas, all on loopback. The config is written once per folder and read on later starts, so
+ * that the region restarts unchanged.
  */
 import { access, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -19,7 +19,7 @@ export type Host = Pick<NodeEntry, 'id' | 'zone' | 'rack' | 'role'>;
 
 const usualHosts: readonly Host[] = [
   ...zones.map((zone, i): Host => ({ id: `n${i + 1}`, zone, role: 'storage' })),
-  // In a zone of its own it can replace any node without giving one zone a quorum.
+  // In its own zone, this node can replace any other without giving one zone a quorum.
   { id: 'l1', zone: 'z4', role: 'log' },
 ];
 
@@ -28,28 +28,37 @@ export interface DevLayout {
   readonly groups: number;
   readonly inMemory: boolean;
   readonly controlPort: number;
-  /** A new region gets an instance of the metadata service, for its endpoints. */
+  /** Whether a new region gets an instance of the metadata service for its endpoints. */
   readonly hasMetadata?: boolean;
   readonly leaseMs?: number;
   readonly splitBytes?: number;
-  /** The nodes of a new region; its groups begin on the first three. */
+  /** The nodes of a new region. Its groups start on the first three. */
   readonly hosts?: readonly Host[];
-  /** Of a new region that keeps its data; else a directory beside the config. */
+  /**
+   * The archive of a new region that persists its data. The default is a directory next to the
+   * config.
+   */
   readonly archive?: ArchiveConfig;
 }
 
 export const regionFile = (folder: string): string => join(folder, 'region.json');
-/** Stands beside the config of a region whose nodes have not all begun yet: they begin it anew. */
+/**
+ * A marker file that exists until all the nodes have started once. While it exists, they start as a
+ * fresh region.
+ */
 const beginsFile = (folder: string): string => join(folder, 'region.begins');
 
-/** What `devLayout` writes for a new region. */
+/** The files that `devLayout` writes for a new region. */
 export const layoutFiles = (folder: string): readonly string[] => [
   regionFile(folder),
   `${regionFile(folder)}.new`,
   beginsFile(folder),
 ];
 
-/** All nodes of the region have begun: from now on one with nothing on its disk has lost it. */
+/**
+ * Records that all the nodes have started. From then on, a node with an empty disk has lost its
+ * data.
+ */
 export const begun = (folder: string): Promise<void> => rm(beginsFile(folder), { force: true });
 
 const isThere = (path: string): Promise<boolean> =>
@@ -61,12 +70,12 @@ const isThere = (path: string): Promise<boolean> =>
     },
   );
 
-/** A folder that holds something else than a region. */
+/** The folder cannot be used for this region. */
 export class ForeignFolder extends Error {
   override readonly name = 'ForeignFolder';
 }
 
-/** What cannot be used, as a refusal that says what to do. */
+/** Converts a file system error to one that tells the user what to do. */
 export function unusable(folder: string, { message, code }: NodeJS.ErrnoException): Error {
   if (code === undefined) return new Error(message);
   return new ForeignFolder(
@@ -74,7 +83,10 @@ export function unusable(folder: string, { message, code }: NodeJS.ErrnoExceptio
   );
 }
 
-/** `fresh`: the region was made just now, or no start of it was ever done. The folder is there; nothing is written before a refusal. */
+/**
+ * Reads the folder's config, or creates one. The folder must exist, and nothing is written if the
+ * start is refused. `fresh` means that the region was just created or has never finished starting.
+ */
 export async function devLayout(
   o: DevLayout,
 ): Promise<{ readonly region: RegionConfig; readonly fresh: boolean }> {
@@ -102,7 +114,7 @@ async function newRegion(o: DevLayout): Promise<RegionConfig> {
     http: { host, port: ports[2 * i + 1]! },
   }));
   const groups = Array.from({ length: o.groups }, (_, i) => {
-    // The members take turns in standing first, and so in leading.
+    // Rotate the members, because the first one campaigns first and so becomes the leader.
     const order = zones.map((_, j) => nodes[(i + j) % zones.length]!);
     const members = order.map(({ id }) => ({
       replica: `${id}-1`,
@@ -117,7 +129,7 @@ async function newRegion(o: DevLayout): Promise<RegionConfig> {
   };
   const control = { host, port: o.controlPort };
   const { inMemory, leaseMs = 2_000 } = o;
-  // One clock in twenty is far beyond what quartz does, and what a lease can spare.
+  // A drift of 5% is far more than a quartz clock has, and little enough for a lease to spare.
   const driftMs = Math.ceil(leaseMs / 20);
   const { archive: to = { kind: 'directory', path: 'archive' } } = o;
   const archive = inMemory ? {} : { archive: to };

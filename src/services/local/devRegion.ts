@@ -1,6 +1,8 @@
 /**
- * A region on one machine as separate processes: it starts them, starts one that died anew, and
- * ends them all. What must hold: no process of it outlives it, and two never run on one folder.
+ * Runs a region on one machine as separate processes. It starts them, restarts any that die, and
+ * stops them all.
+ *
+ * Invariants: no child process outlives the region, and two regions never run in the same folder.
  */
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
@@ -23,54 +25,60 @@ import type { MetadataEntry, RegionConfig } from '../region/regionConfig.ts';
 
 export interface DevRegionOptions extends DevLayout {
   readonly logger: Logger;
-  /** How one role's process is started: the program and what stands before the role's arguments. */
+  /** The executable for a role's process, followed by the arguments that precede the role's own. */
   readonly program: readonly [string, ...string[]];
-  /** The config file that a role is given in place of the region's own. */
+  /** Returns the config file that a role receives instead of the region's own. */
   readonly configOf?: (role: string, region: RegionConfig) => string;
-  /** Every node records its steps into a file of its name in this folder. */
+  /** Every node records its steps in this folder, in a file named after the node. */
   readonly record?: string;
-  /** Every node holds its steps to the spec. */
+  /** Whether every node checks its steps against the spec. */
   readonly held?: boolean;
-  /** For DynamoDB's clients, in a process of its own. */
+  /** Starts a DynamoDB endpoint in its own process. */
   readonly endpoint?: {
     readonly port: number;
     readonly auth: boolean;
-    /** Tables are held to their capacity. */
+    /** Whether requests are limited to their table's capacity. */
     readonly throttle?: boolean;
-    /** The file of the regions that share tables, and the name of this one there. */
+    /** The path of the regions file for global tables, and this region's name in it. */
     readonly regions?: string;
     readonly region?: string;
   };
-  /** Aborted, a region that is starting ends. */
+  /** Aborting this signal stops a region that is still starting. */
   readonly signal?: AbortSignal;
   /** Added to the environment of the processes. */
   readonly environment?: Readonly<Record<string, string>>;
-  /** Starts a role's process in place of `program`. It needs `roleVariable`, and an IPC channel to end with this one. */
+  /**
+   * Starts a role's process instead of `program`. The process needs `roleVariable`, and an IPC
+   * channel so that it exits with its parent.
+   */
   readonly launch?: (role: string, args: readonly string[]) => ChildProcess;
 }
 
 export interface DevRegion {
   readonly region: RegionConfig;
-  /** The process of a role: a node's id, or `control`. */
+  /** Returns the process of a role, such as a node's ID or `control`. */
   process(role: string): ChildProcess | undefined;
-  /** Ends a role's process, by SIGKILL unless another is named, and starts none anew until `resume`. */
+  /** Stops a role's process, with SIGKILL by default, and does not restart it until `resume`. */
   halt(role: string, signal?: NodeJS.Signals): Promise<void>;
   resume(role: string): void;
   close(): Promise<void>;
 }
 
-/** One that ends of itself is started later each time. */
+/** The delay before a restart. It doubles each time the process exits by itself. */
 const restartMs = 500;
 const restartMsMax = 10_000;
-/** On a machine with much else to do five programs take long to start; one that ends is told at once. */
+/**
+ * The startup timeout is generous, because the processes start slowly on a busy machine. One that
+ * exits is reported at once.
+ */
 const readyMs = 60_000;
-/** A node verifies its item store before it answers. An idle machine needs about 2 s per GB. */
+/** A node verifies its item store before it responds. An idle machine needs about 2 s per GB. */
 const readyMsPerGB = 20_000;
 const pollMs = 20;
 const endMs = 5_000;
 
 class Role {
-  /** Told when it ended unasked; null: by a signal. */
+  /** Called when the process exits unexpectedly. `code` is null if a signal killed it. */
   onEnd: (code: number | null) => void = () => undefined;
   readonly #name: string;
   readonly #args: () => readonly string[];
@@ -82,7 +90,7 @@ class Role {
   #closing = false;
   #halted = false;
 
-  /** The arguments are asked for at each start. */
+  /** `args` is called again for each start. */
   constructor(name: string, args: () => readonly string[], o: DevRegionOptions) {
     this.#name = name;
     this.#args = args;
@@ -143,7 +151,7 @@ class Role {
     this.#start();
   }
 
-  /** Its process runs on, and is its last one. */
+  /** Leaves the current process running, but never restarts it. */
   startNoMore(): void {
     this.#closing = true;
     clearTimeout(this.#restart);
@@ -173,7 +181,8 @@ async function startRoles(o: DevRegionOptions, taken: Taken): Promise<DevRegion>
   ];
   const limitMs = await startupLimitMs(o.folder, region);
   const roles = new Map<string, Role>();
-  // In memory every region is a new one. A node that dies before all have begun has lost nothing.
+  // An in-memory region is always new. A node that dies before all nodes have started has lost
+  // nothing.
   let begins = fresh || region.inMemory;
   const held = o.held === true ? ['--held'] : [];
   for (const { id } of region.nodes) {
@@ -189,11 +198,12 @@ async function startRoles(o: DevRegionOptions, taken: Taken): Promise<DevRegion>
     roles.set(name, new Role(name, () => args, o));
   const end = (): Promise<unknown> => Promise.all([...roles.values()].map((role) => role.close()));
   const close = async (): Promise<void> => {
-    // A SIGTERM to the process group ends them while the endpoint drains.
+    // Disable restarts first, because a SIGTERM to the process group stops the other roles while
+    // the endpoint drains.
     for (const role of roles.values()) role.startNoMore();
-    // The requests that it has begun need all the others.
+    // Stop the endpoint first, because its pending requests need all the other roles.
     await roles.get('endpoint')?.close();
-    // It needs the nodes to make the archive complete through this stop.
+    // The control plane needs the nodes to complete the archive up to this stop.
     await roles.get('control')?.close();
     await end();
     await release();
@@ -204,7 +214,7 @@ async function startRoles(o: DevRegionOptions, taken: Taken): Promise<DevRegion>
   const over = new AbortController();
   try {
     const keys = operatorKeys(region, regionFile(o.folder));
-    const until = { keys, over: over.signal, limitMs };
+    const until = { keys, signal: over.signal, limitMs };
     const nodes = [...region.nodes, ...instances].map(({ id, http }) => ready(id, http, until));
     const endpoint = door && ready('endpoint', door, { ...until, keys: undefined });
     const all = Promise.all([...nodes, ready('control', region.control, until), endpoint]);
@@ -219,7 +229,7 @@ async function startRoles(o: DevRegionOptions, taken: Taken): Promise<DevRegion>
   return { region, process: (role) => roles.get(role)?.child, halt, resume, close };
 }
 
-/** The endpoint, and whom it asks, with their arguments. */
+/** The names and arguments of the endpoint and of the metadata instances that it queries. */
 function endpointRoles(
   endpoint: DevRegionOptions['endpoint'],
   instances: readonly MetadataEntry[],
@@ -242,7 +252,9 @@ function endpointRoles(
   ];
 }
 
-/** Rejects where the start is broken off, or a role ends of itself: it would end so again. */
+/**
+ * Rejects if startup is aborted or a role exits by itself, since a restart would only fail again.
+ */
 function hindered(roles: ReadonlyMap<string, Role>, signal?: AbortSignal): Promise<never> {
   return new Promise((_, failed) => {
     const stop = (): void => failed(new Error('startup was interrupted'));
@@ -271,17 +283,17 @@ async function startupLimitMs(folder: string, { nodes }: RegionConfig): Promise<
 
 interface Wait {
   readonly keys: KeyRing | undefined;
-  readonly over: AbortSignal;
+  readonly signal: AbortSignal;
   readonly limitMs: number;
 }
 
-/** Waits until a role answers at its side door: a node's id, or `control`; or nobody waits any more. */
-async function ready(role: string, door: Address, { keys, over, limitMs }: Wait): Promise<void> {
+/** Waits until a role responds on its health page, or the wait is aborted. */
+async function ready(role: string, door: Address, { keys, signal, limitMs }: Wait): Promise<void> {
   const endAt = performance.now() + limitMs;
-  while (!over.aborted) {
+  while (!signal.aborted) {
     const page = (await fetchPage(door, '/health', { keys }).catch(() => undefined)) as
       { readonly node?: string } | undefined;
-    // One that is not well is up all the same: it serves what it can.
+    // An unhealthy process still counts as up, because it serves what it can.
     if (page !== undefined && (page.node ?? 'control') === role) return;
     if (performance.now() > endAt) throw new Error(`${role} was not ready within ${limitMs} ms`);
     await new Promise((done) => setTimeout(done, pollMs));

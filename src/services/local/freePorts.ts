@@ -1,21 +1,23 @@
 /**
- * Ports for processes that will listen on them a moment later. What must hold: nobody else is given
- * them meanwhile. So they lie below those that systems give to whoever asks for any port, and the
- * first port of a block is held, as long as this process lives, for the others of the block.
+ * Allocates ports for processes that will listen on them a moment later.
+ *
+ * Invariant: no other process is assigned the ports meanwhile. They therefore lie below the
+ * ephemeral range, and are allocated in blocks. This process reserves a block by listening on its
+ * first port for as long as it runs.
  */
 import { createServer } from 'node:net';
 import type { Server } from 'node:net';
 
 const firstPort = 10_000;
-/** Linux gives ports from 32,768 on, other systems from 49,152 on. */
+/** Ephemeral ports start at 32,768 on Linux and at 49,152 on other systems. */
 const endPort = 32_000;
-/** The first of them is the one that is held. */
+/** The size of a block, including the first port, which is the reservation. */
 const blockPorts = 16;
 const blocks = Math.floor((endPort - firstPort) / blockPorts);
-/** Between the places where processes of neighbouring ids begin to look. */
+/** The distance between the blocks at which processes with adjacent PIDs start searching. */
 const blocksApart = 37;
 
-/** Ports of held blocks that nobody was given yet. */
+/** The ports of reserved blocks that have not been allocated yet. */
 const left: number[] = [];
 let looked = 0;
 
@@ -30,7 +32,7 @@ function listen(port: number, host: string): Promise<Server | undefined> {
   });
 }
 
-/** Holds the block looked at next, if nobody does. */
+/** Reserves the next block, unless another process has reserved it. */
 async function hold(host: string): Promise<void> {
   const first = firstPort + ((process.pid * blocksApart + looked) % blocks) * blockPorts;
   looked += 1;
@@ -40,7 +42,10 @@ async function hold(host: string): Promise<void> {
   left.push(...Array.from({ length: blockPorts - 1 }, (_, i) => first + 1 + i));
 }
 
-/** Ports that nobody listens on now; no two calls give the same ones, whatever process calls. */
+/**
+ * Returns ports that are free now. No two calls return the same port, even from different
+ * processes.
+ */
 export async function freePorts(count: number, host: string): Promise<number[]> {
   const ports: number[] = [];
   for (let tried = 0; tried < blocks && ports.length < count;) {

@@ -1,6 +1,8 @@
 /**
- * A region whose roles all run in this process, over real files and a real network all the same: for
- * tests, and to step through with a debugger. What must hold: it ends whole, also where its start fails.
+ * Runs all the roles of a region in this process, but with real files and a real network. It is
+ * meant for tests and for stepping through with a debugger.
+ *
+ * Invariant: every role that was started is stopped, even if startup fails.
  */
 import type { Logger } from 'pino';
 import { startControl } from '../control/control.ts';

@@ -17,7 +17,7 @@ import type { ItemsAsk } from '../requests/itemClient.ts';
 import { readPage } from '../requests/itemRequests.ts';
 import type { ItemsPage } from '../requests/itemRequests.ts';
 
-/** All items of the region at one moment. */
+/** A snapshot of all the region's items. */
 export interface RegionSnapshot {
   get(key: string): Promise<string | null>;
   range(ask: ItemsAsk): Promise<ItemsPage>;
@@ -51,7 +51,10 @@ const region: RegionConfig = {
   inMemory: true,
 };
 
-/** Snapshots and range reads copy the writes since the last commit, which costs no sync here. */
+/**
+ * Commit often: snapshots and range reads copy the writes since the last commit, and a commit needs
+ * no fsync here.
+ */
 const commitMs = 100;
 
 function readerOf(snapshot: ItemSnapshot): RegionSnapshot {
@@ -68,7 +71,7 @@ function readerOf(snapshot: ItemSnapshot): RegionSnapshot {
   };
 }
 
-/** Resolves once the group has a leader. `stopped` receives an error that ends a node. */
+/** Resolves once the group has a leader. `stopped` receives any error that stops a node. */
 export async function startMemoryRegion(stopped: (error: Error) => void): Promise<MemoryRegion> {
   const wire = memoryWire();
   const start = (node: string): Promise<StorageNode> =>
@@ -85,7 +88,8 @@ export async function startMemoryRegion(stopped: (error: Error) => void): Promis
     });
   const [leader, follower] = await Promise.all([start('storage'), start('log')]);
   const replica = leader.replicas.get(group)!;
-  // The nodes have met after one turn. Start the election then, without waiting for a timer.
+  // The nodes are connected after one turn of the event loop. Start the election then, without
+  // waiting for a timer.
   await new Promise<void>((done) => realClock.soon(done));
   replica.tick(realClock.nowMs());
   const groups = region.groups.length;

@@ -1,6 +1,9 @@
 /**
- * The folder of a local region, while that starts. What must hold: two regions never run on one folder; a start
- * that fails removes what it has made while the folder was its own, and nothing else.
+ * Locks and prepares a local region's folder during startup.
+ *
+ * Invariants:
+ * - Two regions never run in the same folder.
+ * - A failed start removes what it created while it held the lock, and nothing else.
  */
 import { readdir, rm } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
@@ -16,17 +19,20 @@ export interface Taken {
   readonly release: () => Promise<void>;
 }
 
-/** What it gives releases the folder when it is closed. */
+/** Starts the region. Closing the result must release the folder. */
 type Start<T> = (taken: Taken) => Promise<T>;
 
-/** Only one region at a time has a folder; one that was killed has it no longer. */
+/**
+ * Locks the folder and returns the function that releases it. The lock of a killed process is
+ * released automatically.
+ */
 async function take(folder: string, made: readonly string[]): Promise<() => Promise<void>> {
   const release = await lockFile(join(folder, 'region.lock')).catch(async (error: unknown) => {
     await unmakeFolders(made);
     throw unusable(folder, error as NodeJS.ErrnoException);
   });
   if (release !== undefined) return release;
-  // It is the other one's now, whoever made it.
+  // The folder now belongs to the other region, so it stays even if this process created it.
   throw new ForeignFolder(
     `${folder}: a region is already running in this folder. Stop ` +
       'it, or pass another folder to --data.',
@@ -34,8 +40,8 @@ async function take(folder: string, made: readonly string[]): Promise<() => Prom
 }
 
 /**
- * What is refused leaves nothing behind: neither a folder, nor a file in one. Nor does a new region
- * whose start is broken off: the next one may be asked for another.
+ * Runs `start` with the folder locked. A refused start leaves no folder or file behind. Nor does a
+ * new region whose start is interrupted, because the next start may have different settings.
  */
 export async function inRegionFolder<T extends { close(): Promise<void> }>(
   o: DevLayout,
@@ -72,14 +78,15 @@ async function startOrUndo<T>(
     return await start({ region, fresh, release });
   } catch (error) {
     if (before.includes(basename(regionFile(folder)))) throw error;
-    // By name: whatever else has come to be here meanwhile is somebody else's.
+    // Remove only known names, because anything else that has appeared meanwhile belongs to another
+    // program.
     for (const path of own.filter((each) => !before.includes(basename(each))))
       await rm(path, { recursive: true, force: true });
     throw error;
   }
 }
 
-/** Those that the roles of a region make in its folder. */
+/** The directories that a region's roles create in its folder. */
 function foldersOf({ nodes, archive }: RegionConfig, folder: string): readonly string[] {
   const isWithin = archive?.kind === 'directory' && dirname(archive.path) === folder;
   return [...nodes.map(({ id }) => join(folder, id)), ...(isWithin ? [archive.path] : [])];
