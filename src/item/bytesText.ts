@@ -1,11 +1,13 @@
 /**
- * Bytes, one character for each, as base64 and as text that stands in their order. What must hold:
- * what is no base64 is refused, and none is taken for another.
+ * Encodes binary values as standard base64, and as a variant that preserves sort order. Bytes are
+ * passed as a string with one character per byte.
+ *
+ * Invariant: Invalid base64 is rejected, and no two accepted strings decode to the same bytes.
  */
 import { Refused } from './refused.ts';
 
 const base64 = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/';
-/** In the order of their codes. */
+/** A base64 alphabet in ASCII order. */
 const ordered = '-0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ_abcdefghijklmnopqrstuvwxyz';
 const valueOf = new Map([...base64].map((letter, i) => [letter.charCodeAt(0), i]));
 
@@ -29,10 +31,10 @@ export function toBase64(bytes: string): string {
   return text + '='.repeat((4 - (text.length % 4)) % 4);
 }
 
-/** A text that stands among others as the bytes do. */
+/** Encodes bytes so that the resulting strings sort in the same order as the bytes. */
 export const inOrder = (bytes: string): string => written(bytes, ordered);
 
-/** What is wrong with a text that should be base64; undefined: nothing is. */
+/** Returns the reason why a string is not valid base64, or undefined if it is valid. */
 export function base64Fault(text: string): string | undefined {
   if (text.length % 4 !== 0)
     return `Base64 encoded length is expected a multiple of 4 bytes but found: ${text.length}`;

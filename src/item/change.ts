@@ -1,7 +1,8 @@
 /**
- * A change of one item, as it goes to the leader and is decided there. What must hold: what comes of it
- * follows from the change and the item that is seen alone, so that whoever is told that item finds
- * the same; only the result stands in the log.
+ * A put, update or delete of one item: its encoding for the leader, and its evaluation there.
+ *
+ * Invariants: The outcome depends only on the change and the current item, so an endpoint that is
+ * sent that item computes the same outcome. Only the result is written to the log.
  */
 import { checkHolders, checkNesting, updated, updateTooLarge } from './expressions/applyUpdate.ts';
 import { holds } from './expressions/evaluate.ts';
@@ -16,16 +17,16 @@ import type { Attributes } from './value.ts';
 
 export type Change = {
   readonly condition?: Condition | undefined;
-  /** Of the expressions, by their placeholders. */
+  /** The values that the expressions refer to, by placeholder. */
   readonly values: Attributes;
-  /** Where the item's table has secondary indexes, or a stream. */
+  /** Present if the item's table has secondary indexes, a stream or replicas. */
   readonly indexing?: Indexing | undefined;
-  /** The version of the item's table that it was made for; undefined: the first. */
+  /** The version of the table that the change was built for. Undefined means the first version. */
   readonly version?: number | undefined;
 } & (
   | { readonly kind: 'put'; readonly item: Attributes }
   | { readonly kind: 'delete' }
-  /** `key`: the item that is made where there is none. */
+  /** `key` holds the key attributes, from which the item is created if it does not exist. */
   | { readonly kind: 'update'; readonly key: Attributes; readonly update: Update }
 );
 
@@ -35,13 +36,15 @@ export type Outcome =
   | { readonly kind: 'changed'; readonly item: Attributes | undefined }
   | { readonly kind: 'conditionFailed' };
 
-/** Where there is no item, there is nothing to remove: none is made then. */
+/** An update that only removes data does not create a missing item. */
 const onlyRemoves = ({ set, add, remove, delete: taken }: Update): boolean =>
   set.length + add.length === 0 && remove.length + taken.length > 0;
 
 /**
- * Throws Refused where it cannot be done to this item. `isDone`: a leader has done it, and that stands, though
- * one of an earlier version passes over paths that lead nowhere, and allows one more level of nesting.
+ * Evaluates a change against the current item, and throws a validation error if it cannot be
+ * applied. Set `isDone` if a leader has already applied the change. That skips two checks that
+ * leaders of earlier versions lack: they ignore paths whose parent is missing, and allow one more
+ * level of nesting.
  */
 export function outcomeOf(
   change: Change,
@@ -66,7 +69,8 @@ function checkUpdated(indexing: Indexing, before: Attributes | undefined, after:
   checkIndexedResult(indexing, before, after);
   if (indexing.local.length === 0) return;
   const bytes = bytesWithEntries(indexing, after);
-  // Earlier versions took larger items: these may stay as large as they are.
+  // Earlier versions accepted larger items. Such an item can be updated as long as it does not
+  // grow.
   if (bytes > itemBytesMax && bytes > bytesWithEntries(indexing, before ?? nothing))
     throw new Refused(updateTooLarge);
 }
@@ -83,6 +87,7 @@ function unindexed(change: Change, seen: Attributes | undefined): Outcome {
   return { kind: 'changed', item };
 }
 
+/** A change as it is sent to the leader. `put`, `key` and `values` are encoded as stored items. */
 interface Written {
   readonly indexing?: Indexing;
   readonly version?: number;
@@ -94,7 +99,9 @@ interface Written {
   readonly isBlind?: true;
 }
 
-/** `isBlind`: whoever asks for it does not look at the item that it is done to. */
+/**
+ * Encodes a change for the leader. `isBlind` means that the caller does not need the previous item.
+ */
 export function changeText(change: Change, { isBlind = false } = {}): string {
   const { condition, values, indexing, version } = change;
   const written: Written = {
@@ -110,34 +117,42 @@ export function changeText(change: Change, { isBlind = false } = {}): string {
 }
 
 /**
- * Since which version of the table or index that a key is of its group takes writes; Infinity: it is
- * gone.
+ * Returns the oldest version of a key's table or index for which the group accepts writes, or
+ * Infinity if that table or index has been deleted.
  */
 export type Fences = (key: string) => number;
 
-/** What a stored value becomes, and others with it; undefined: it stays as it is. */
+/**
+ * Computes a key's new value from its current one, and other keys to write with it (`also`).
+ * Returns undefined to leave everything unchanged.
+ */
 export type Decision = (
   seen: string | null,
   slot: number,
   fences: Fences,
 ) => { readonly value: string | null; readonly also?: readonly KeyWrite[] } | undefined;
 
-/** Whether a text of a change may write more than one key. */
+/** Whether an encoded change may write more than one key. */
 export const writesSeveral = (text: string): boolean =>
   text.startsWith('{"indexing"') || text.startsWith('{"several"');
 
-/** Whether it is of a table with a stream. */
+/**
+ * Whether an encoded change is for a table with a stream, but without a destination or replicas.
+ */
 export const isStreamed = (text: string): boolean => text.startsWith('{"indexing":{"stream"');
 
-/** Whether it is of a table with a Kinesis destination. */
+/** Whether an encoded change is for a table with a Kinesis destination, but without replicas. */
 export const isForwarded = (text: string): boolean => text.startsWith('{"indexing":{"destination"');
 
-/** Whether it is of a global table. */
+/** Whether an encoded change is for a global table. */
 export const isReplicated = (text: string): boolean => text.startsWith('{"indexing":{"replicas"');
 
-/** Writes to many keys, if one of them has the value that is expected. */
+/**
+ * An atomic write of one key (`value`) and further keys (`also`), optionally conditional on the
+ * first.
+ */
 export interface Several {
-  /** Undefined: whatever it is. */
+  /** The value that the first key must have. Undefined makes the write unconditional. */
   readonly expected?: string | null;
   readonly value: string | null;
   readonly also: readonly KeyWrite[];
@@ -157,7 +172,7 @@ function changeOf({ indexing, put, key, update, condition, values }: Written): C
   return { kind: 'update', key: readStored(key ?? ''), update, ...common };
 }
 
-/** Conditions and sums stand in one another no deeper where the grammar made them. */
+/** No expression that the grammar accepts is nested deeper than this. */
 const depthMax = 1_000;
 
 function isDeeper(expression: unknown, levels: number): boolean {
@@ -173,7 +188,7 @@ function checkDepth({ condition, update }: Written): void {
     throw new Error('invalid item change: nested too deeply');
 }
 
-/** Throws where it is no text of `changeText`. */
+/** Decodes a change, and throws if the text is malformed. */
 export function readChange(text: string): Change {
   const written = JSON.parse(text) as Written;
   checkDepth(written);
@@ -188,13 +203,16 @@ function decisionOfSeveral({ expected, value, also }: Several): Decision {
   if (!areTexts) throw new Error('invalid multi-item change: a value is not a string');
   return (seen, _, fences) => {
     if (expected !== undefined && seen !== expected) return undefined;
-    // Who writes entries of an index may not know yet that it is gone.
+    // The writer of index entries may not know yet that the index has been deleted.
     const taken = also.filter((each) => each.value === null || fences(each.key) < Infinity);
     return { value, also: taken };
   };
 }
 
-/** What is wrong with a change that was read refuses it when it is decided, and harms nobody else. */
+/**
+ * An error while evaluating a decoded change rejects only that change, and affects no other
+ * request.
+ */
 function decisionOf(written: Read, key: string): Decision {
   const { put, condition, indexing, several, version = 0 } = written;
   if (several !== undefined) return decisionOfSeveral(several);
@@ -221,7 +239,10 @@ function decisionOf(written: Read, key: string): Decision {
   };
 }
 
-/** The keys that a change of this key may give a value, as opposed to deleting them. Throws if it is malformed. */
+/**
+ * Returns the keys that an encoded change of `key` may set, as opposed to delete. Throws if the
+ * text is malformed.
+ */
 export function storedKeysOf(text: string, key: string): readonly string[] {
   const { put, update, several } = JSON.parse(text) as Read;
   if (several === undefined) return (put ?? update) === undefined ? [] : [key];
@@ -231,14 +252,20 @@ export function storedKeysOf(text: string, key: string): readonly string[] {
 
 export interface Order {
   readonly decision: Decision;
-  /** Nobody looks at the item that it is done to. */
+  /** The caller does not need the previous item. */
   readonly isBlind: boolean;
-  /** Nor does the decision. */
+  /**
+   * Neither the caller nor the decision reads the previous item: this is an unconditional put or
+   * delete.
+   */
   readonly isPlain: boolean;
   readonly indexing: Indexing | undefined;
 }
 
-/** What the leader does with the text of a change of this key. Throws where it is none. */
+/**
+ * Decodes a change of `key` into the form that the leader executes. Throws if the text is
+ * malformed.
+ */
 export function orderOf(text: string, key: string): Order {
   const written = JSON.parse(text) as Read;
   const decision = decisionOf(written, key);

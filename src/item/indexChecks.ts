@@ -1,6 +1,8 @@
 /**
- * What the secondary indexes of a table refuse of its items. What must hold: an update is refused for what it
- * changes alone, so that an item that is older than an index can still be written.
+ * Validates items against the key types and size limits of their table's secondary indexes.
+ *
+ * Invariant: An update is validated only on the attributes that it changes, so that an item that
+ * predates an index can still be updated.
  */
 import type { Update } from './expressions/tree.ts';
 import { definedOf, entryOf, filtersOf, hasEntry, isSortKey, keysOf } from './indexes.ts';
@@ -12,7 +14,10 @@ import { equalValues } from './value.ts';
 import type { Attributes, Value } from './value.ts';
 import { checkVector } from './vectors.ts';
 
-/** AWS has other words for a value of an item, one that an update brings, and one that it works out. */
+/**
+ * AWS's error message depends on the source of the value: a whole item, an operand of an update, or
+ * the computed result of an update.
+ */
 type Origin = 'item' | 'update' | 'result';
 
 const attempted = 'The update expression attempted to update';
@@ -49,7 +54,10 @@ function checkKey(index: IndexKeys, key: KeyAttribute, value: Value, origin: Ori
       );
 }
 
-/** Throws Refused where one of these attributes is no key of an index, and stands where one should. */
+/**
+ * Throws a validation error if an attribute is an index key, filter or vector, but has an invalid
+ * value for it.
+ */
 function checkAttributes({ local, global }: Indexing, given: Attributes, origin: Origin): void {
   const filled = global.filter(({ isFilling = false }) => !isFilling);
   const byName = [...local, ...filled].sort((a, b) => (a.name < b.name ? -1 : 1));
@@ -70,7 +78,7 @@ function checkAttributes({ local, global }: Indexing, given: Attributes, origin:
 export const checkIndexedItem = (indexing: Indexing, item: Attributes): void =>
   checkAttributes(indexing, item, 'item');
 
-/** Of the values that an update brings, whatever item it is done to. */
+/** Validates the constants that an update assigns, which does not require the item. */
 export function checkIndexedUpdate(indexing: Indexing, { set }: Update, values: Attributes): void {
   const given = new Map<string, Value>();
   for (const { path, to } of set)
@@ -96,7 +104,7 @@ export function checkIndexedResult(
   checkAttributes(indexing, changed, 'result');
 }
 
-/** Of an item and its entries in local indexes, which have one limit together. */
+/** The size of an item plus its entries in local indexes, which count towards the same limit. */
 export function bytesWithEntries({ local }: Indexing, item: Attributes): number {
   let bytes = attributesBytes(item);
   for (const index of local) {

@@ -1,10 +1,13 @@
 /**
- * What a change of an item does to the secondary indexes and the stream of its table, as the leader decides
- * it. What must hold: it follows from the item as it was and as it becomes; an item without an index's keys has
- * no entry there.
+ * Computes the secondary index writes and stream records that the leader logs together with a
+ * change of an item.
  *
- * An entry of a local index tells where its item stands. For global ones a mark is left, by which their
- * entries are brought up to date: see src/api/indexes/feed.ts.
+ * An entry of a local index holds the storage key of its item. For global indexes, the leader
+ * writes a mark: a record of a pending update, from which a background worker updates the entries
+ * (see src/api/indexes/feed.ts).
+ *
+ * Invariants: The writes depend only on the item before and after the change. An item that lacks a
+ * key attribute of an index has no entry in that index.
  */
 import { isKeySize, isKeyValue, keyText } from './keyText.ts';
 import type { KeyValue } from './keyText.ts';
@@ -20,10 +23,13 @@ export interface KeyAttribute {
   readonly type: 'S' | 'N' | 'B';
 }
 
-/** What makes a global index a vector index. */
+/** The settings that make a global index a vector index. */
 export interface Vectors extends VectorShape {
   readonly distance: DistanceFunction;
-  /** What a search may ask for. The `HASH` is the partition key of the index; the others are filters. */
+  /**
+   * The attributes that a search can test. The `HASH` is the index's partition key; the rest are
+   * filters.
+   */
   readonly schema: readonly (KeyAttribute & { readonly isHash: boolean })[];
 }
 
@@ -31,7 +37,7 @@ export interface IndexKeys {
   readonly name: string;
   readonly partition: KeyAttribute;
   readonly sort?: KeyAttribute;
-  /** Each key of a global index may be made of several attributes: those that follow the first. */
+  /** Each key of a global index may consist of several attributes. These follow the first one. */
   readonly more?: {
     readonly partition: readonly KeyAttribute[];
     readonly sort: readonly KeyAttribute[];
@@ -40,74 +46,78 @@ export interface IndexKeys {
 }
 
 interface LocalIndex extends IndexKeys {
-  /** What the keys of the item's entries begin with. */
+  /** The prefix of the storage keys of this item's entries. */
   readonly from: string;
-  /** The attributes that it has; undefined: an endpoint of an earlier version does not tell. */
+  /** The projected attributes. Endpoints of earlier versions do not send this field. */
   readonly held?: readonly string[] | 'all';
 }
 
-/** All that the entries of a global index follow from, beside the item. */
+/** The definition of a global index: everything besides the item that determines its entries. */
 export interface GlobalIndex extends IndexKeys {
   readonly id: string;
-  /** The attributes that it has; undefined: all. */
+  /** The projected attributes. Undefined means all of them. */
   readonly held?: readonly string[];
-  /** The version of its table that it came with; undefined: it was made with its table. */
+  /** The table version that added the index. Undefined if the index was created with the table. */
   readonly since?: number;
-  /** Items that were there before it are still to be found: none is refused for it yet. */
+  /** The index is still being backfilled, so writes are not yet validated against it. */
   readonly isFilling?: boolean;
 }
 
-/** What a leader is told of a global table: see src/services/global/copies.ts. */
+/** The information that a leader needs about a global table: see src/services/global/copies.ts. */
 export interface Replicating {
   readonly region: string;
-  /** The ids of this replica, and of those in other regions. */
+  /** The ID of this region's replica. `others` holds the IDs of the replicas in other regions. */
   readonly own: string;
   readonly others: readonly string[];
   readonly isStrong?: boolean;
-  /** The write deletes an item whose time to live is over. */
+  /** The write deletes an item whose time to live has expired. */
   readonly isExpiry?: boolean | undefined;
 }
 
-/** Of one item. */
+/** Everything that the leader needs to maintain indexes, streams and replicas for one item. */
 export interface Indexing {
-  /** The item's own key. */
+  /** The item's storage key. */
   readonly key: string;
-  /** What the keys of its entries end with. */
+  /** The suffix of the storage keys of the item's local index entries. */
   readonly end: string;
   readonly local: readonly LocalIndex[];
   readonly global: readonly GlobalIndex[];
-  /** What the keys of marks begin with. */
+  /** The prefix of the storage keys of marks. */
   readonly marks: string;
   readonly stream?: Streaming | undefined;
-  /** For Kinesis: it has a view and a time of its own. */
+  /** The Kinesis destination, which has its own view type and lifetime. */
   readonly destination?: Streaming | undefined;
   readonly replicas?: Replicating | undefined;
   readonly atMs: number;
 }
 
-/** What is left for whoever feeds the global indexes of a table. */
+/** A pending update of a table's global indexes, which a background worker applies. */
 export interface Mark {
-  /** Its own key. */
+  /** The storage key of the mark itself. */
   readonly mark: string;
-  /** Of the item. */
+  /** The storage key of the changed item. */
   readonly key: string;
   readonly global: readonly GlobalIndex[];
-  /** The item's key attributes, those of indexes too, before and after: texts of `storedText`. */
+  /** The item's index key attributes before and after the change, each encoded as a stored item. */
   readonly items: readonly string[];
   readonly atMs: number;
 }
 
+/** A write of one storage key. A null value deletes it. */
 export interface KeyWrite {
   readonly key: string;
   readonly value: string | null;
 }
 
 const zero = /\0/g;
-/** Texts that are followed by others: they stand in their order, whatever follows them. */
+/**
+ * Escapes NUL, so that terminated components of a composite key sort correctly whatever follows
+ * them.
+ */
 export const escaped = (text: string): string =>
   text.includes('\0') ? text.replace(zero, '\0\u0001') : text;
 export const ended = (text: string): string => `${escaped(text)}\0\0`;
-/** After all that begins with the ended text. */
+/** An exclusive upper bound for all keys that start with this terminated component. */
 export const afterEnded = (text: string): string => `${escaped(text)}\0\u0001`;
 
 type Keys = Omit<IndexKeys, 'name'>;
@@ -125,13 +135,16 @@ export const keysOf = (keys: Keys): readonly KeyAttribute[] => [
 export const filtersOf = ({ vector }: Keys): readonly KeyAttribute[] =>
   vector?.schema.filter(({ isHash }) => !isHash) ?? [];
 
-/** All attributes whose types it asks for. */
+/** The attributes whose types the index prescribes: its keys and its filters. */
 export const definedOf = (keys: Keys): readonly KeyAttribute[] => [
   ...keysOf(keys),
   ...filtersOf(keys),
 ];
 
-/** What tells of one partition of an index where it stands. The type is part of it. */
+/**
+ * Encodes the partition key of an index, including its types, as the text that determines its key
+ * hash.
+ */
 export function partitionText(values: readonly KeyValue[]): string {
   const texts = values.map((value) => value.type + keyText(value));
   return texts.length === 1 ? texts[0]! : texts.map(ended).join('');
@@ -140,7 +153,7 @@ export function partitionText(values: readonly KeyValue[]): string {
 export const isSortKey = (keys: Keys, name: string): boolean =>
   sortKeysOf(keys).some((key) => key.name === name);
 
-/** The item's values of an index's keys; undefined: it has not got them all. */
+/** Returns the item's values for the index's keys, or undefined if any is missing or invalid. */
 export function indexedValues(
   index: Keys,
   item: Attributes | undefined,
@@ -160,7 +173,10 @@ export function hasEntry(index: Keys, item: Attributes | undefined): item is Att
   return vector === undefined || isVector(vector, item?.get(vector.attribute));
 }
 
-/** What an index keeps of an item that `hasEntry`. `held`: the names of that; undefined: all. */
+/**
+ * Builds the index entry of an item that has one. The second argument lists the projected
+ * attributes, and undefined means all.
+ */
 export function entryOf(
   { vector }: Keys,
   held: readonly string[] | undefined,
@@ -189,15 +205,15 @@ function localWrites(
   });
 }
 
-/** Of safe integers. */
+/** Enough digits for any safe integer. */
 const slotDigits = 16;
 
-/** What the leader knows beside the item. */
+/** The log position and table version at which the leader applies a change. */
 export interface DecidedAt {
   readonly slot: number;
-  /** Among the writes of an entry that has several items. */
+  /** The position of this write within a log entry that writes several items. */
   readonly nth?: number;
-  /** Since which version of the item's table its group takes writes. */
+  /** The oldest version of the item's table for which the group accepts writes. */
   readonly fence: number;
 }
 
@@ -221,8 +237,9 @@ function streamWrites(
 }
 
 /**
- * All that is written with the item itself. No mark names an index that others may not know yet: its
- * group tells, and not who writes.
+ * Returns the writes that are logged together with the item. The group's fence, not the writer,
+ * decides which global indexes a mark lists, so that a mark never names an index that other writers
+ * may not know yet.
  */
 export function indexWrites(
   indexing: Indexing,
@@ -246,7 +263,7 @@ export function indexWrites(
     return [storedText(new Map([...item].filter(([name]) => names.has(name))))];
   });
   if (items.length === 0) return writes;
-  // They stand in the order of the log.
+  // The slot is zero-padded so that marks sort in log order.
   const own = marks + String(slot).padStart(slotDigits, '0') + (nth ?? '');
   const mark: Mark = { mark: own, key, global, items: [...new Set(items)], atMs };
   return [...writes, { key: own, value: JSON.stringify(mark) }];

@@ -1,6 +1,9 @@
 /**
- * Attribute values as AWS writes them in JSON, whose types were checked: see `jsonTypes.ts`. What must
- * hold: each has exactly one type; what is of no use as a value is refused in AWS's own words.
+ * Converts attribute values from and to DynamoDB's JSON format. The JSON types must have been
+ * checked first: see jsonTypes.ts.
+ *
+ * Invariants: Every value has exactly one type. An invalid value is rejected with AWS's error
+ * message.
  */
 import { fromBase64, toBase64 } from './bytesText.ts';
 import type { JsonObject } from './jsonTypes.ts';
@@ -12,37 +15,37 @@ import type { Attributes, SetValue, Value } from './value.ts';
 /** An attribute value with no type, or with several. */
 export class UntypedValue extends Refused {}
 
-/** Each has other words for it. */
+/** AWS's error messages differ for each type of set. */
 const sets = {
   SS: {
     empty: 'An string set  may not be empty',
     read: (text: string): string => text,
-    twice: (shown: string): Refused => invalid(`Input collection ${shown} contains duplicates.`),
+    duplicateError: (shown: string): Refused => invalid(`Input collection ${shown} contains duplicates.`),
   },
   NS: {
     empty: 'An number set  may not be empty',
     read: numberOf,
-    twice: (): Refused => new Refused('Input collection contains duplicates'),
+    duplicateError: (): Refused => new Refused('Input collection contains duplicates'),
   },
   BS: {
     empty: 'Binary sets should not be empty',
     read: fromBase64,
-    twice: (shown: string): Refused =>
+    duplicateError: (shown: string): Refused =>
       invalid(`Input collection ${shown}of type BS contains duplicates.`),
   },
 };
 
 function setOf(type: SetValue['type'], json: readonly string[]): SetValue {
-  const { empty, read, twice } = sets[type];
+  const { empty, read, duplicateError } = sets[type];
   if (json.length === 0) throw invalid(empty);
   const value = json.map(read);
-  if (new Set(value).size < value.length) throw twice(`[${json.join(', ')}]`);
+  if (new Set(value).size < value.length) throw duplicateError(`[${json.join(', ')}]`);
   return { type, value };
 }
 
 const types = new Set(['S', 'N', 'B', 'BOOL', 'NULL', 'SS', 'NS', 'BS', 'L', 'M']);
 
-/** Undefined: it has none. What has a name that no type has is passed over. */
+/** Returns the value's type, or undefined if it has none. Unknown members are ignored. */
 function typeOf(json: JsonObject | null): string | undefined {
   let found: string | undefined;
   for (const type in json) {
@@ -105,7 +108,8 @@ export function jsonOf({ type, value }: Value): JsonObject {
       return { L: value.map(jsonOf) };
     case 'M':
       return { M: attributesJson(value) };
-    // Most are such, and a name that is written out costs a fraction of a computed one.
+    // These are the most common types, and a literal property name is much faster than a computed
+    // one.
     case 'S':
       return { S: value };
     case 'N':
@@ -115,7 +119,7 @@ export function jsonOf({ type, value }: Value): JsonObject {
   }
 }
 
-/** `__proto__` is a field like others. */
+/** Treats `__proto__` as an ordinary attribute name. */
 export function attributesJson(attributes: Attributes): Record<string, unknown> {
   if (attributes.has('__proto__'))
     return Object.fromEntries([...attributes].map(([name, value]) => [name, jsonOf(value)]));

@@ -1,13 +1,18 @@
 /**
- * Whether the JSON of attribute values has types that such values can have. What must hold: it is told as
- * the service tells it; `valueOf` reads only what came through here.
+ * Checks that attribute values in a request have the right JSON types.
+ *
+ * Invariants: The error messages are DynamoDB's. The parser in json.ts reads only JSON that has
+ * passed these checks.
  */
 import { base64Fault } from './bytesText.ts';
 import { nestingMax } from './value.ts';
 
-/** The JSON is of another shape than the protocol says: see `SerializationException`. */
+/**
+ * The JSON does not have the shape that the protocol requires. Clients get a
+ * `SerializationException`.
+ */
 export class WrongShape extends Error {
-  override readonly name = 'WrongShape';
+  override readonly name = 'JsonShapeError';
 }
 
 export type JsonObject = Readonly<Record<string, unknown>>;
@@ -27,7 +32,7 @@ const notList = 'Start of list found where not expected';
 const typeOf = { String: 'string', Boolean: 'boolean', Integer: 'number', Long: 'number' };
 export type ScalarType = keyof typeof typeOf;
 
-/** Throws WrongShape, like all that follow. */
+/** Throws `WrongShape`, as do all the checks below. */
 export function checkScalar(json: unknown, type: ScalarType): void {
   if (typeof json === typeOf[type]) return;
   if (Array.isArray(json)) throw new WrongShape(notList);
@@ -83,7 +88,7 @@ export function checkValueTypes(json: unknown, depth = 0): void {
   if (json === null) return;
   if (Array.isArray(json)) throw new WrongShape(notList);
   if (!isObject(json)) throw new WrongShape('Unexpected value type in payload');
-  // It is refused for its depth.
+  // Stop here: the parser rejects a value that is nested this deeply.
   if (depth > nestingMax) return;
   for (const type in json) if (json[type] !== null) checkMember(type, json[type], depth);
 }

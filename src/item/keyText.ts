@@ -1,6 +1,8 @@
 /**
- * Keys as text. What must hold: the UTF-8 bytes of the texts of two keys of one type stand in the
- * order of the keys, since that is the order in which the item store keeps them.
+ * Encodes key values as strings that preserve their order.
+ *
+ * Invariant: For two keys of the same type, the UTF-8 bytes of their encodings compare as the keys
+ * do, because the item store sorts by those bytes.
  */
 import { inOrder } from './bytesText.ts';
 import { partsOf } from './number.ts';
@@ -8,22 +10,25 @@ import { Refused } from './refused.ts';
 import { textBytes } from './size.ts';
 import type { Value } from './value.ts';
 
-/** What a key may be. */
+/** A value of a type that a key attribute can have. */
 export type KeyValue = Extract<Value, { type: 'S' | 'N' | 'B' }>;
 export const isKeyValue = (value: Value): value is KeyValue =>
   value.type === 'S' || value.type === 'N' || value.type === 'B';
 
-/** Added to exponents of ten, so that all have three digits. */
+/** Added to decimal exponents, so that they all have three digits. */
 const exponentAdded = 500;
 const exponentEnd = 999;
 
-/** Its sign, how great it is, its digits; of negative ones all that is turned round. */
+/**
+ * Encodes the sign, the exponent and the digits. For a negative number, the last two are
+ * complemented.
+ */
 function numberText(number: string): string {
   const { sign, digits, exponent } = partsOf(number);
   if (sign === 0) return '1';
   if (sign > 0) return `2${exponent + exponentAdded}${digits}`;
   const turned = digits.replace(/\d/g, (digit) => String(9 - Number(digit)));
-  // One with more digits is smaller: what ends stands after all digits.
+  // A negative number with further digits is smaller, so the terminator sorts after every digit.
   return `0${String(exponentEnd - exponent - exponentAdded).padStart(3, '0')}${turned}~`;
 }
 
@@ -32,13 +37,16 @@ export function keyText({ type, value }: KeyValue): string {
   return type === 'N' ? numberText(value) : inOrder(value);
 }
 
-/** After all texts that begin with this one, and before whatever else comes; undefined: nothing does. */
+/**
+ * Returns the least string that is greater than all strings with this prefix, or undefined if there
+ * is none.
+ */
 function afterBeginning(text: string, last: number): string | undefined {
   const units = [...text];
   for (let unit = units.pop(); unit !== undefined; unit = units.pop()) {
     const next = unit.codePointAt(0)! + 1;
     if (next > last) continue;
-    // No character has the number of half a pair.
+    // Skip the surrogate range, which contains no characters.
     return units.join('') + String.fromCodePoint(next === 0xd800 ? 0xe000 : next);
   }
   return undefined;
@@ -47,7 +55,10 @@ function afterBeginning(text: string, last: number): string | undefined {
 const characterMax = 0x10_ffff;
 const byteMax = 0xff;
 
-/** The text at which the keys that begin with this one end; undefined: they are the last ones. */
+/**
+ * Returns the exclusive upper bound of the encoded keys with this prefix, or undefined if there is
+ * none.
+ */
 export function endOfBeginning({ type, value }: KeyValue): string | undefined {
   if (type !== 'B') return afterBeginning(value, characterMax);
   const end = afterBeginning(value, byteMax);
@@ -65,7 +76,7 @@ export const keyBytesMax = (isSort: boolean): number => (isSort ? sortBytesMax :
 export const isKeySize = (key: KeyValue, isSort: boolean): boolean =>
   keyBytes(key) <= keyBytesMax(isSort);
 
-/** Throws Refused where a key is longer than any may be. */
+/** Throws a validation error if a key exceeds the size limit. */
 export function checkKeySize(key: KeyValue, isSort: boolean): void {
   const bytes = keyBytes(key);
   const wrong = 'One or more parameter values were invalid:';

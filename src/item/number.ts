@@ -1,16 +1,18 @@
 /**
- * Numbers of up to 38 significant digits, exact. What must hold: a number has one text, and what is
- * larger, smaller or longer than AWS allows is refused before anything of its size is made.
+ * Exact decimal numbers with up to 38 significant digits.
+ *
+ * Invariants: Each number has one canonical string. A number that exceeds AWS's range or precision
+ * is rejected before it is expanded into that string.
  */
 import Big from 'big.js';
 import { Refused } from './refused.ts';
 
 const digitsMax = 38;
-/** Of the first digit. */
+/** Limits on the decimal exponent of the first significant digit. */
 const exponentMax = 125;
 const exponentMin = -130;
 
-/** Most numbers are such, and are their own text. */
+/** Matches small integers, which are the most common numbers and are already canonical. */
 const isShort = /^(?:0|[1-9]\d{0,14})$/;
 
 function checkExponent(exponent: number): void {
@@ -39,7 +41,7 @@ function checkZero(text: string): void {
   if (exponent !== undefined) checkExponent(Number(exponent) - fraction.length);
 }
 
-/** The text that is kept of a number that somebody wrote. */
+/** Validates a number from a request, and returns its canonical string. */
 export function numberOf(text: string): string {
   if (isShort.test(text)) return text;
   let big: Big;
@@ -58,8 +60,9 @@ export const sum = (a: string, b: string): string => checked(new Big(a).plus(b))
 export const difference = (a: string, b: string): string => checked(new Big(a).minus(b));
 
 /**
- * What a kept text is made of: its digits without zeros at either end, and the power of the first. An item may
- * have 100,000 numbers of 130 zeros each, and big.js would go through these one by one.
+ * Splits a canonical number into its sign, its significant digits and the exponent of the first
+ * digit. This avoids big.js, which would scan the zeros one by one: an item may hold 100,000
+ * numbers with 130 zeros each.
  */
 export function partsOf(number: string): { sign: -1 | 0 | 1; digits: string; exponent: number } {
   const found = /[1-9](?:[\d.]{0,38}[1-9])?/.exec(number);
@@ -71,7 +74,7 @@ export function partsOf(number: string): { sign: -1 | 0 | 1; digits: string; exp
 
 const zeros = '0'.repeat(-exponentMin);
 
-/** The number that `partsOf` took apart. */
+/** The inverse of `partsOf`. */
 export function numberFrom(sign: string, digits: string, exponent: number): string {
   const whole = exponent + 1;
   if (whole <= 0) return `${sign}0.${zeros.slice(0, -whole)}${digits}`;

@@ -1,6 +1,6 @@
-/** What a request may not say. The message is the one that AWS gives, without its prefix. */
+/** The request is invalid. The message is the one that AWS returns, without its prefix. */
 export class Refused extends Error {
-  override readonly name = 'Refused';
+  override readonly name = 'ValidationError';
 }
 
 export const invalidValues = (why: string): Refused =>

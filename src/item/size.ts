@@ -1,26 +1,26 @@
-/** How large AWS counts attributes: names and values, and a little for what holds others. */
+/** Computes item sizes as AWS does: names plus values, with a small overhead for lists and maps. */
 import { partsOf } from './number.ts';
 import type { Attributes, Value } from './value.ts';
 
 export const itemBytesMax = 400 * 1024;
 const holderBytes = 3;
 
-/** Many times faster than a look at each character. */
+/** Testing this pattern is many times faster than a loop over the characters. */
 const isAscii = /^[^\u0080-\uffff]*$/;
 
-/** In UTF-8. */
+/** The length of a string in UTF-8 bytes. */
 export function textBytes(text: string): number {
   let bytes = text.length;
   if (isAscii.test(text)) return bytes;
   for (let i = 0; i < text.length; i += 1) {
     const unit = text.charCodeAt(i);
-    // Half of a pair counts 2 of the 4 bytes that both take.
+    // Each surrogate counts for 2 of its pair's 4 bytes.
     if (unit > 0x7f) bytes += unit > 0x7ff && (unit < 0xd800 || unit > 0xdfff) ? 2 : 1;
   }
   return bytes;
 }
 
-/** A byte holds two digits, and begins where a power of a hundred does. */
+/** Numbers are stored in base 100, so each byte holds two digits, aligned at even powers of ten. */
 function numberBytes(number: string): number {
   const { sign, digits, exponent } = partsOf(number);
   if (sign === 0) return 1;

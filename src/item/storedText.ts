@@ -1,11 +1,17 @@
 /**
- * The text that an item is stored as. What must hold: each is read back as it was written; the text
- * of the largest item fits into a value of the store, whatever it is made of.
+ * Encodes items as the strings that the item store holds.
  *
- * S: `s` length `:` text, or `e` for the empty one. B: `b` length `:` text. N: `n` digits `e` exponent
- * `;`. BOOL: `t` or `f`. NULL: `z`. SS, NS, BS: `S`, `N`, `B`, count, `:`, elements without letters.
- * L: `l` count `:` values. M: `m` count `:` names and values; an item is that without its `m`. Lengths,
- * counts and exponents have the base 36.
+ * Invariants: Decoding returns exactly the item that was encoded. The encoding of the largest
+ * allowed item fits into one value of the store, whatever its attribute types.
+ *
+ * The format, with lengths, counts and exponents in base 36:
+ * - S: `s` length `:` text, or `e` for the empty string.
+ * - B: `b` length `:` text.
+ * - N: `n` digits `e` exponent `;`.
+ * - BOOL: `t` or `f`. NULL: `z`.
+ * - SS, NS, BS: `S`, `N` or `B`, then count `:` and the elements without their type letters.
+ * - L: `l` count `:` values.
+ * - M: `m` count `:` names and values. An item is encoded as a map without the `m`.
  */
 import { numberFrom, partsOf } from './number.ts';
 import type { Attributes, Value } from './value.ts';
@@ -108,7 +114,7 @@ class Reader {
   #number(): string {
     const text = this.#until(';');
     if (text === '') return '0';
-    // The exponent's own digits may have an `e` too.
+    // Split at the first `e`, because the base-36 exponent may contain one too.
     const end = text.indexOf('e');
     const [signed, exponent] = [text.slice(0, end), text.slice(end + 1)];
     const sign = signed.startsWith('-') ? '-' : '';
@@ -162,7 +168,7 @@ class Reader {
   }
 }
 
-/** Throws where it is no text of `storedText`. */
+/** Decodes a stored item, and throws if the text is malformed. */
 export function readStored(text: string): Attributes {
   const reader = new Reader(text);
   const attributes = reader.attributes();

@@ -1,6 +1,7 @@
 /**
- * What a change of an item leaves for the stream of its table, in the same entry of the log. What must hold:
- * records stand in the order of the log; a write that changes nothing leaves none.
+ * The stream record of an item change, which is written in the same log entry as the item.
+ *
+ * Invariants: Records sort in log order. A write that changes nothing produces no record.
  */
 import { attributesBytes } from './size.ts';
 import { readStored, storedText } from './storedText.ts';
@@ -9,17 +10,20 @@ import type { Attributes, Value } from './value.ts';
 
 export type StreamView = 'KEYS_ONLY' | 'NEW_IMAGE' | 'OLD_IMAGE' | 'NEW_AND_OLD_IMAGES';
 
-/** What a leader is told of a stream. */
+/** The information that a leader needs about a stream. */
 export interface Streaming {
-  /** What the keys of its records begin with. */
+  /** The prefix of the storage keys of the stream's records. */
   readonly records: string;
   readonly view: StreamView;
   /** The names of the table's key attributes. */
   readonly keys: readonly string[];
-  /** The versions of the table with which it began, and ends: each group goes by its own fence. */
+  /**
+   * The stream is active from table version `since` up to `until`. Each group compares these with
+   * its own fence.
+   */
   readonly since: number;
   readonly until?: number | undefined;
-  /** The change is the end of the item's time to live. */
+  /** The change deletes an item whose time to live has expired. */
   readonly isExpiry?: boolean | undefined;
 }
 
@@ -27,20 +31,23 @@ export interface StreamRecord {
   readonly sequence: string;
   readonly atMs: number;
   readonly event: 'INSERT' | 'MODIFY' | 'REMOVE' | 'EXPIRE';
-  /** By AWS's names: `Keys`, `NewImage`, `OldImage`. */
+  /** Keyed by AWS's names: `Keys`, `NewImage` and `OldImage`. */
   readonly images: ReadonlyMap<string, Attributes>;
 }
 
-/** After all writes of one entry of a log. */
+/** An upper bound on the position of a write within one log entry. */
 export const nthMax = 9_999;
 
-/** AWS's have 21 digits at least, and are compared as numbers; these have the same order as texts. */
+/**
+ * Builds a sequence number. AWS's have at least 21 digits and are compared as numbers. These have a
+ * fixed width, so they sort the same way as strings.
+ */
 export const sequenceOf = (slot: number, nth: number): string =>
   `1${String(slot).padStart(16, '0')}${String(nth).padStart(4, '0')}`;
 
 type Item = Attributes | undefined;
 
-/** Undefined: nothing has changed. */
+/** Returns undefined if the item did not change. */
 export function recordOf(
   { view, keys, isExpiry }: Streaming,
   before: Item,
@@ -57,7 +64,7 @@ export function recordOf(
   return { event: before === undefined ? 'INSERT' : 'MODIFY', images };
 }
 
-/** As readers are told its time. */
+/** The record's time in whole seconds, as stream readers receive it. */
 export const secondsOf = ({ atMs }: StreamRecord): number => Math.floor(atMs / 1_000);
 
 export const recordBytes = ({ images }: StreamRecord): number =>

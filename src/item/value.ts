@@ -1,16 +1,21 @@
 /**
- * Attribute values, and the items that they make. What must hold: names are keys of a `Map`, so that
- * `__proto__` and `constructor` are names like others; numbers are as `numberOf` writes them, and so
- * alike exactly where their texts are.
+ * The types of attribute values and items, with equality and ordering.
+ *
+ * Invariants: Attribute names are keys of a `Map`, so `__proto__` and `constructor` are ordinary
+ * names. Numbers are canonical strings (see number.ts), so two numbers are equal exactly when their
+ * strings are.
  */
 import { compareNumbers } from './number.ts';
 
 export type Value =
   | { readonly type: 'S' | 'N'; readonly value: string }
-  /** Bytes as text, one character for each, so that they are compared and searched as strings are. */
+  /**
+   * Bytes are held as a string with one character per byte, so that string comparison and search
+   * apply.
+   */
   | { readonly type: 'B'; readonly value: string }
   | { readonly type: 'BOOL' | 'NULL'; readonly value: boolean }
-  /** No set is empty, or has an element twice. */
+  /** A set is never empty and has no duplicates. */
   | { readonly type: 'SS' | 'NS' | 'BS'; readonly value: readonly string[] }
   | { readonly type: 'L'; readonly value: readonly Value[] }
   | { readonly type: 'M'; readonly value: Attributes };
@@ -34,7 +39,7 @@ export function levelsOf(value: Value): number {
 export const isSet = (value: Value): value is SetValue =>
   value.type === 'SS' || value.type === 'NS' || value.type === 'BS';
 
-/** In whatever order the elements of a set and the names of a map stand. */
+/** Ignores the order of set elements and map keys. */
 export function equalValues(a: Value, b: Value): boolean {
   if (a.type === 'M') return b.type === 'M' && equalAttributes(a.value, b.value);
   if (a.type === 'L') {
@@ -58,7 +63,10 @@ export function equalAttributes(a: Attributes, b: Attributes): boolean {
   return true;
 }
 
-/** As the bytes of their UTF-8 stand: code units of a surrogate pair stand below some others. */
+/**
+ * Compares strings in UTF-8 byte order. UTF-16 order differs, because surrogates sort below U+E000
+ * to U+FFFF.
+ */
 export function compareTexts(a: string, b: string): number {
   const length = Math.min(a.length, b.length);
   for (let i = 0; i < length; i += 1) {
@@ -75,7 +83,9 @@ const placeOf = (unit: number): number => {
   return unit < afterSurrogates ? unit + 0x1_0000 : unit;
 };
 
-/** Negative, 0 or positive; undefined: they have no order. */
+/**
+ * Returns a negative number, 0 or a positive number, or undefined if the values cannot be ordered.
+ */
 export function compareValues(a: Value, b: Value): number | undefined {
   if (a.type !== b.type) return undefined;
   if (a.type === 'N') return compareNumbers(a.value, b.value as string);

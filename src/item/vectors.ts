@@ -1,6 +1,8 @@
 /**
- * Vectors as items have them, lists of numbers, and as indexes keep them, in 32 bits an element. What must
- * hold: every element of a vector that is taken is finite in 32 bits, and so every score is a number.
+ * Validates, encodes and compares vectors. An item holds a vector as a list of numbers, and an
+ * index stores it as packed 32-bit floats.
+ *
+ * Invariant: Every element of an accepted vector is a finite 32-bit float, so no score is NaN.
  */
 import { numberOf } from './number.ts';
 import { Refused } from './refused.ts';
@@ -15,7 +17,9 @@ export interface VectorShape {
 
 export const elementBytes = 4;
 
-/** Undefined: it is no number, or too large for 32 bits. */
+/**
+ * Converts a value to a 32-bit float. Returns undefined if it is not a number or is out of range.
+ */
 export function elementOf(value: Value): number | undefined {
   const element = value.type === 'N' ? Math.fround(Number(value.value)) : NaN;
   return Number.isFinite(element) ? element : undefined;
@@ -40,14 +44,17 @@ function faultOf({ attribute, dimensions }: VectorShape, value: Value): string |
 export const isVector = (shape: VectorShape, value: Value | undefined): boolean =>
   value !== undefined && faultOf(shape, value) === undefined;
 
-/** Throws Refused. `index`: its name. */
+/**
+ * Throws a validation error unless the value is a vector of this shape. `index` is the index's
+ * name.
+ */
 export function checkVector(shape: VectorShape, value: Value, index: string): void {
   const fault = faultOf(shape, value);
   if (fault === undefined) return;
   throw new Refused(`One or more parameter values were invalid: ${fault}. IndexName: ${index}`);
 }
 
-/** Of a value that `isVector`: its elements one after the other, each with its lowest byte first. */
+/** Packs a valid vector into a binary value of little-endian 32-bit floats. */
 export function packed(vector: Value): Value {
   const elements = vector.value as readonly Value[];
   const view = new DataView(new ArrayBuffer(elements.length * elementBytes));
@@ -56,7 +63,10 @@ export function packed(vector: Value): Value {
   return { type: 'B', value: String.fromCharCode(...new Uint8Array(view.buffer)) };
 }
 
-/** Fills `into`, so that a search makes no array for each entry. False: it is no such vector. */
+/**
+ * Decodes a packed vector into `into`, so that a search does not allocate an array per entry.
+ * Returns false if the value is not a packed vector of that length.
+ */
 export function unpack(value: Value | undefined, into: Float32Array): boolean {
   if (value?.type !== 'B' || value.value.length !== into.byteLength) return false;
   const text = value.value;
@@ -70,10 +80,10 @@ export function unpack(value: Value | undefined, into: Float32Array): boolean {
   return true;
 }
 
-/** So many tell any number of 32 bits from its neighbours. */
+/** Nine significant digits identify any 32-bit float. */
 const digitsMax = 9;
 
-/** With the fewest digits that stand for the same 32 bits. */
+/** Formats a 32-bit float with the fewest digits that parse back to the same float. */
 function shortest(element: number): string {
   for (let digits = 1; digits < digitsMax; digits += 1) {
     const text = element.toPrecision(digits);
@@ -99,7 +109,7 @@ function euclidean(a: Float32Array, b: Float32Array): number {
   return Math.sqrt(sum);
 }
 
-/** A vector of zeros has no direction: it is taken to stand at a right angle to all. */
+/** A zero vector has no direction, and is treated as orthogonal to every vector. */
 function cosine(a: Float32Array, b: Float32Array): number {
   const lengths = Math.sqrt(dotProduct(a, a) * dotProduct(b, b));
   return lengths === 0 ? 1 : Math.min(2, Math.max(0, 1 - dotProduct(a, b) / lengths));

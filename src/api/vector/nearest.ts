@@ -1,8 +1,9 @@
 /**
- * The entries of a vector index that are nearest to a vector, found by looking at each. What must hold: no
- * more is kept than one page and the best so far; of entries that are equally near the first one wins.
+ * Finds the entries of a vector index that are nearest to a query vector, by exhaustive search. An
+ * approximate graph could be added without changing stored data.
  *
- * An approximate graph could be added without changing stored data.
+ * Invariants: Memory holds at most one page and the best entries so far. Among equally near
+ * entries, the one that was read first wins.
  */
 import type { KeyValue } from '../../item/keyText.ts';
 import { readStored } from '../../item/storedText.ts';
@@ -21,7 +22,7 @@ export interface Search {
   readonly index: VectorIndex;
   readonly vector: Float32Array;
   readonly topK: number;
-  /** The one partition that is looked at; undefined: all are. */
+  /** The partition key value to search under, or undefined to search the whole index. */
   readonly hash: KeyValue | undefined;
   readonly matches: (entry: Attributes) => boolean;
 }
@@ -31,7 +32,7 @@ export interface Found {
   readonly score: number;
 }
 
-/** Page by page, whoever has the places by then. */
+/** Reads the entries page by page, each from the group that owns its key hashes at that time. */
 async function* entriesOf(
   { items }: Context,
   { table, index, hash }: Search,
@@ -42,7 +43,8 @@ async function* entriesOf(
   for (const part of parts) {
     let { from } = part;
     for (;;) {
-      // Leaders answer: a search never knows less than one before it.
+      // Reads are strongly consistent, so a search never sees older data than an earlier search
+      // did.
       const page = await meter.range({ ...part, from, isEventual: false, itemsMax: entriesAtOnce });
       const entries = page.items.map(readStored);
       yield entries;
@@ -53,7 +55,7 @@ async function* entriesOf(
   }
 }
 
-/** The nearest first, and the bytes of the vectors that were read for it. */
+/** Returns the `topK` nearest entries, nearest first, and the total size of the vectors read. */
 export async function nearest(
   context: Context,
   search: Search,
@@ -71,7 +73,7 @@ export async function nearest(
       const score = measure.score(vector, other);
       const at = found.findLastIndex((each) => !measure.isNearer(score, each.score)) + 1;
       if (at === topK) continue;
-      // A copy: parts of a text would keep all of their page in memory.
+      // Copy the entry, because its substrings would keep their whole page in memory.
       found.splice(at, 0, { entry: structuredClone(entry), score });
       found.splice(topK);
     }

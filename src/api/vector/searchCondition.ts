@@ -1,6 +1,10 @@
 /**
- * Which entries of a vector index a search is among. What must hold: attributes of the search schema are
- * compared once each, and only number filters by order; the `HASH` is among them where there is one.
+ * Validates a SearchConditionExpression, which restricts a vector search to some entries of the
+ * index.
+ *
+ * Invariants: The expression compares each attribute of the search schema at most once. Only
+ * numeric filters allow range comparisons. If the schema has a `HASH` attribute, the expression
+ * must include it.
  */
 import type { Condition, Operand } from '../../item/expressions/tree.ts';
 import { isKeyValue } from '../../item/keyText.ts';
@@ -14,14 +18,14 @@ import type { VectorIndex } from '../table/table.ts';
 const invalidComparator = 'Invalid comparator used in SearchConditionExpression';
 const invalid = (why: string): ApiError => validation(`Invalid SearchConditionExpression: ${why}`);
 
-/** A comparison of one attribute with values of the request. */
+/** A comparison of one attribute with values from the request. */
 export interface SearchTest {
   readonly name: string;
   readonly isEquality: boolean;
   readonly values: readonly Value[];
 }
 
-/** The attribute is expected first. */
+/** Returns the operands of a comparison, reordered so that the attribute comes first. */
 function operandsOf(condition: Condition): readonly Operand[] {
   switch (condition.op) {
     case '=':
@@ -62,7 +66,10 @@ export function searchTests(
   return tests;
 }
 
-/** Checks the tests against the search schema, and returns the value of its `HASH` if it has one. */
+/**
+ * Checks the tests against the search schema, and returns the value of its `HASH` attribute, if
+ * any.
+ */
 export function hashIn(
   { vector }: VectorIndex,
   tests: readonly SearchTest[],

@@ -1,7 +1,9 @@
 /**
- * Vector indexes as requests define them, and as they are described. What must hold: each is a global index
- * whose one key is the `HASH` of its search schema, or else the partition key of its table; all that have
- * their vectors from one attribute agree on its dimensions.
+ * Parses, validates and describes the definitions of vector indexes.
+ *
+ * Invariants: A vector index is a global index with a single key, which is the `HASH` attribute of
+ * its search schema or else the table's partition key. Indexes on the same vector attribute have
+ * the same number of dimensions.
  */
 import { definedOf, filtersOf } from '../../item/indexes.ts';
 import type { DistanceFunction } from '../../item/vectors.ts';
@@ -40,7 +42,7 @@ export const readVectorIndex = (given: Parameters): GivenVectorIndex => ({
 
 type Types = ReadonlyMap<string, KeyType>;
 
-/** All that can be told of it by itself. `types`: of the attributes that are defined. */
+/** Validates one index on its own. `types` holds the table's attribute definitions. */
 export function checkVectorIndex(index: GivenVectorIndex, types: Types): void {
   const { name, dimensions, schema } = index;
   if (dimensions > dimensionsMax)
@@ -83,7 +85,7 @@ export function vectorIndexOf(given: GivenVectorIndex, { id, types, table }: Mad
   };
 }
 
-/** Of all indexes of a table together, as it is to be. */
+/** Validates all indexes of a table together. Pass the table as it will be after the change. */
 export function checkVectorIndexes(
   table: Pick<Table, 'partition' | 'sort' | 'local' | 'global'>,
 ): void {
@@ -105,7 +107,7 @@ export function checkVectorIndexes(
         `Vector indexes on the same attribute must use the same number of dimensions. Attribute: ${attribute}`,
       );
   }
-  // The vector and each filter count as one attribute that is projected.
+  // The vector and each filter count as one projected attribute.
   checkTogether(
     [...local, ...global],
     all.reduce((sum, index) => sum + 1 + filtersOf(index).length, 0),
@@ -127,7 +129,7 @@ export function isSameVectorIndex(index: VectorIndex, asked: GivenVectorIndex): 
   );
 }
 
-/** All that a request says of one, but its name and projection. */
+/** Describes a vector index in the API's format, except for its name and projection. */
 export function vectorSettings({ vector }: VectorIndex): Json {
   const schema = vector.schema.map(({ name, isHash }) => ({
     AttributeName: name,

@@ -1,6 +1,10 @@
-/** Leaders check the vectors that updates make. Those that do read the format of Kinesis destinations, which came next. */
+/**
+ * Checks that the storage nodes support vector indexes, which is necessary because leaders validate
+ * the vectors that updates produce. Kinesis destinations were added after vectors, so a node that
+ * reads their format supports both.
+ */
 import type { Context } from '../context.ts';
 import { checkNodes } from '../kinesis/destinations.ts';
 
-/** Throws `Unavailable` beside a node of an earlier version. */
+/** Throws `Unavailable` if a node runs an earlier version. */
 export const checkNodesKnowVectors = (context: Context): Promise<void> => checkNodes(context);

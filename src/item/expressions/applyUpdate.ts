@@ -1,6 +1,8 @@
 /**
- * What an update makes of an item. What must hold: every value is taken from the item as it was before
- * any of it; what cannot be done is refused as a whole.
+ * Applies an update expression to an item.
+ *
+ * Invariants: Every operand is read from the item as it was before the update. If any clause fails,
+ * the whole update is rejected.
  */
 import { difference, sum } from '../number.ts';
 import { Refused } from '../refused.ts';
@@ -51,7 +53,7 @@ function added(before: Value | undefined, value: Value): Value {
   };
 }
 
-/** Undefined: nothing is left. */
+/** Applies a DELETE clause to a set. Returns undefined if the set becomes empty. */
 function without(before: Value, value: Value): Value | undefined {
   if (!isSet(before) || before.type !== value.type) throw new Refused(wrongType);
   const gone = new Set(value.value);
@@ -59,7 +61,9 @@ function without(before: Value, value: Value): Value | undefined {
   return left.length === 0 ? undefined : { type: before.type, value: left };
 }
 
-/** What is taken away need not be there, but the map or the list that would hold it must. */
+/**
+ * The target of a REMOVE or DELETE need not exist, but the map or list that would contain it must.
+ */
 export function checkHolders({ remove, delete: taken }: Update, item: Attributes): void {
   for (const path of [...remove, ...taken.map((each) => each.path)]) {
     if (path.length === 1) continue;

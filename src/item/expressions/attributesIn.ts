@@ -1,4 +1,4 @@
-/** The attributes of an item that a condition looks at. */
+/** Lists the top-level attributes that a condition refers to. */
 import type { Condition, Operand } from './tree.ts';
 
 const ofOperand = (operand: Operand): readonly string[] => {

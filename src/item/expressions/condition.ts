@@ -1,6 +1,8 @@
 /**
- * From the grammar's view of a condition to one that can be evaluated. What must hold: functions have
- * the operands that they take, and values a type that their operator can work with.
+ * Validates the syntax tree of a condition, and converts it into a tree that can be evaluated.
+ *
+ * Invariants: Every function has the right number of operands, and every value has a type that its
+ * operator accepts.
  */
 import { toBase64 } from '../bytesText.ts';
 import { Refused } from '../refused.ts';
@@ -20,9 +22,9 @@ const functions = new Map([
   ['size', 1],
 ]);
 const ofUpdates = ['if_not_exists', 'list_append'];
-/** In the order in which AWS names them. */
+/** In the order in which AWS's error message lists them. */
 const types = ['B', 'NULL', 'SS', 'BOOL', 'L', 'BS', 'N', 'NS', 'S', 'M'];
-/** What AWS tells of an attribute, whose type is not known. */
+/** The type that AWS's error messages give for an attribute, whose type is not known yet. */
 const anyType = '{NS,SS,L,BS,N,M,B,BOOL,NULL,S}';
 const inMax = 100;
 
@@ -33,7 +35,7 @@ export const wrongOperand = (name: string, type: string): Refused =>
     `Incorrect operand type for operator or function; operator or function: ${name}, operand type: ${type}`,
   );
 
-/** Only of a path: a value may be compared with itself. */
+/** Applies only to a path, because a value may be compared with itself. */
 function checkDistinct(name: string, first: Operand, rest: readonly Operand[]): void {
   if (first.op !== 'path') return;
   if (!rest.some((each) => JSON.stringify(each) === JSON.stringify(first))) return;
@@ -95,12 +97,12 @@ export class ConditionReader {
     return { op: 'between', operand, low, high };
   }
 
-  /** The value itself, where the request brings it. */
+  /** Returns the operand's value if the request supplies it. */
   #known(operand: Operand): Value | undefined {
     return operand.op === 'value' ? this.#placeholders.values.get(operand.name) : undefined;
   }
 
-  /** Undefined: it depends on the item. */
+  /** Returns undefined if the type depends on the item. */
   #typeOf(operand: Operand): Value['type'] | undefined {
     return operand.op === 'size' ? 'N' : this.#known(operand)?.type;
   }

@@ -1,6 +1,8 @@
 /**
- * An item while it is changed. What must hold: the item it was made of stays as it is; places in lists
- * mean those of that item until all is done, and only then close up.
+ * A copy-on-write draft of an item, to which an update's clauses are applied.
+ *
+ * Invariants: The original item is never modified. List indexes refer to positions in the original
+ * item; the gaps that removals leave are closed only when the draft is finished.
  */
 import { Refused } from '../refused.ts';
 import type { Attributes, Value } from '../value.ts';
@@ -18,7 +20,7 @@ function childOf(holder: Holder, part: string | number): Value | undefined {
 
 export class Draft {
   readonly #root: Map<string, Value>;
-  /** Copied for this draft already. */
+  /** The containers that this draft has already copied, and may therefore modify. */
   readonly #own = new Set<unknown>();
   readonly #lists = new Set<(Value | undefined)[]>();
 
@@ -26,7 +28,7 @@ export class Draft {
     this.#root = new Map(item);
   }
 
-  /** What holds the last part of a path, as a copy that may be changed. */
+  /** Returns a modifiable copy of the map or list that contains the last element of the path. */
   #holder(path: Path): Holder {
     let holder: Holder = this.#root;
     for (const part of path.slice(0, -1)) {
@@ -52,7 +54,7 @@ export class Draft {
     else this.#append(holder, part as number, value);
   }
 
-  /** Beyond the end: in the order of the places that were named. */
+  /** Values set beyond the end of each list, by index. They are appended in index order. */
   readonly #appended = new Map<Holder, Map<number, Value>>();
   #append(holder: Holder, at: number, value: Value): void {
     const added = this.#appended.get(holder) ?? new Map<number, Value>();
@@ -63,7 +65,10 @@ export class Draft {
     this.#put(this.#holder(path), path.at(-1)!, value);
   }
 
-  /** What is not there is removed already; what could not be there is refused. */
+  /**
+   * Does nothing if the target is missing, but throws if its parent is missing or has the wrong
+   * type.
+   */
   remove(path: Path): void {
     const holder = this.#holder(path);
     const last = path.at(-1)!;
@@ -71,7 +76,7 @@ export class Draft {
     else if ((last as number) < holder.length) holder[last as number] = undefined;
   }
 
-  /** The changed item; the draft is of no use any more. */
+  /** Returns the updated item. The draft must not be used afterwards. */
   done(): Attributes {
     for (const list of this.#lists) {
       const kept = list.filter((value) => value !== undefined);

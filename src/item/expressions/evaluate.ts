@@ -1,13 +1,15 @@
 /**
- * Whether a condition, or a filter, holds for an item. What must hold: the same item and values give
- * the same answer; what is not there, or of another type, makes a comparison false, and only `<>` true.
+ * Evaluates a condition or filter against an item.
+ *
+ * Invariants: The result depends only on the item and the values. If an operand is missing or the
+ * types differ, `<>` is true and every other comparison is false.
  */
 import { compareValues, equalValues, isSet } from '../value.ts';
 import type { Value } from '../value.ts';
 import { valueAt } from './paths.ts';
 import type { Comparator, Condition, Operand, Scope } from './tree.ts';
 
-/** What the function `size` says of a value. */
+/** Implements the expression function `size`. */
 function sizeOf(value: Value | undefined): Value | undefined {
   if (value === undefined) return undefined;
   if (value.type === 'N' || typeof value.value === 'boolean') return undefined;
@@ -47,7 +49,7 @@ function beginsWith(whole: Value, part: Value): boolean {
   return whole.type === part.type && whole.value.startsWith(part.value);
 }
 
-/** Conditions stand in one another no deeper than the grammar allows: see grammar.ts. */
+/** The parser limits nesting, which bounds this recursion: see syntax.ts. */
 export function holds(condition: Condition, scope: Scope): boolean {
   switch (condition.op) {
     case 'and':

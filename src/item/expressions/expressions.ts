@@ -1,6 +1,7 @@
 /**
- * The expressions of one request: whatever calls for an attribute or a value by a placeholder. What
- * must hold: an error names the parameter that it is in.
+ * Parses the expressions of one request, which share the same name and value placeholders.
+ *
+ * Invariant: An error message names the request parameter that caused it.
  */
 import { Refused } from '../refused.ts';
 import type { Attributes } from '../value.ts';
@@ -55,7 +56,7 @@ export class Expressions {
     });
   }
 
-  /** After the last one was read. */
+  /** Checks for unused placeholders. Call this after parsing the last expression. */
   finish(): void {
     this.#placeholders.checkUsed();
   }

@@ -1,17 +1,20 @@
 /**
- * The grammar of conditions, updates and projections. What must hold: a parser recurses only where
- * parentheses stand in one another, and those are counted before it begins: see `syntax.ts`. Names
- * and functions are judged later, when the whole is known to be well-formed.
+ * The grammar of condition, update and projection expressions.
+ *
+ * Invariants: The parser recurses only into nested parentheses, whose depth syntax.ts checks before
+ * parsing. Names and functions are validated later, once the whole expression is known to be
+ * well-formed.
  */
 import { EmbeddedActionsParser, EOF } from 'chevrotain';
 import type { IToken, TokenType } from 'chevrotain';
 import * as t from './tokens.ts';
 
-/** Parts as they were written: names, placeholders, and numbers of places. */
+/** A document path as written. Its parts are names, name placeholders and list indexes. */
 export interface RawPath {
   readonly is: 'path';
   readonly parts: readonly (string | number)[];
 }
+/** The `Raw` types form the unvalidated syntax tree. `is` holds the kind of a node. */
 export type RawOperand =
   | RawPath
   | { readonly is: 'value'; readonly name: string }
@@ -20,7 +23,7 @@ export type RawOperand =
 export type RawCondition =
   | { readonly is: 'and' | 'or'; readonly of: readonly RawCondition[] }
   | { readonly is: 'not'; readonly of: RawCondition }
-  /** Only a call may stand alone. */
+  /** A comparison, or without `compared` a call of a Boolean function. */
   | {
       readonly is: 'test';
       readonly first: RawOperand;
@@ -34,9 +37,11 @@ export interface RawComparison {
 }
 
 export interface RawSum {
+  /** `+` or `-`. Undefined if there is a single operand. */
   readonly by?: string;
   readonly operands: readonly RawOperand[];
 }
+/** One clause of an update: its target path, and its operands unless it is a REMOVE. */
 export interface RawSet extends RawSum {
   readonly path: RawPath;
 }
@@ -101,18 +106,21 @@ class Grammar extends EmbeddedActionsParser {
       { ALT: () => this.SUBRULE(this.call) },
       { ALT: () => this.SUBRULE(this.path) },
       { ALT: () => this.SUBRULE(this.value) },
-      { ALT: () => this.SUBRULE(this.enclosed) },
+      { ALT: () => this.SUBRULE(this.parenthesized) },
     ]);
   });
 
-  readonly enclosed = this.RULE('enclosed', (): RawOperand => {
+  readonly parenthesized = this.RULE('parenthesized', (): RawOperand => {
     this.CONSUME(t.Open);
     const inner = this.SUBRULE(this.operand);
     this.CONSUME(t.Close);
     return inner;
   });
 
-  /** Of the parentheses that begin here: what follows them tells whether they hold an operand. */
+  /**
+   * Whether the parenthesized group that starts here is followed by one of these tokens, which
+   * makes it an operand.
+   */
   #isFollowedBy(types: readonly TokenType[]): boolean {
     let depth = 0;
     for (let ahead = 1; ; ahead += 1) {
@@ -129,24 +137,24 @@ class Grammar extends EmbeddedActionsParser {
     this.AT_LEAST_ONE_SEP({
       SEP: t.Or,
       DEF: () => {
-        of.push(this.SUBRULE(this.all));
+        of.push(this.SUBRULE(this.conjunction));
       },
     });
     return of.length === 1 ? of[0]! : { is: 'or', of };
   });
 
-  readonly all = this.RULE('all', (): RawCondition => {
+  readonly conjunction = this.RULE('conjunction', (): RawCondition => {
     const of: RawCondition[] = [];
     this.AT_LEAST_ONE_SEP({
       SEP: t.And,
       DEF: () => {
-        of.push(this.SUBRULE(this.one));
+        of.push(this.SUBRULE(this.term));
       },
     });
     return of.length === 1 ? of[0]! : { is: 'and', of };
   });
 
-  readonly one = this.RULE('one', (): RawCondition => {
+  readonly term = this.RULE('term', (): RawCondition => {
     let isDenied = false;
     this.MANY(() => {
       this.CONSUME(t.Not);
@@ -168,7 +176,7 @@ class Grammar extends EmbeddedActionsParser {
     return isDenied ? { is: 'not', of } : of;
   });
 
-  /** A function tests by itself, or is compared. */
+  /** A function call is either a condition by itself or the left side of a comparison. */
   readonly callTest = this.RULE('callTest', (): RawCondition => {
     const first = this.SUBRULE(this.call);
     const compared = this.OPTION(() => this.SUBRULE(this.comparison));
@@ -179,7 +187,7 @@ class Grammar extends EmbeddedActionsParser {
     const first = this.OR<RawOperand>([
       { ALT: () => this.SUBRULE(this.path) },
       { ALT: () => this.SUBRULE(this.value) },
-      { ALT: () => this.SUBRULE(this.enclosed) },
+      { ALT: () => this.SUBRULE(this.parenthesized) },
     ]);
     return { is: 'test', first, compared: this.SUBRULE(this.comparison) };
   });
@@ -240,16 +248,16 @@ class Grammar extends EmbeddedActionsParser {
     this.AT_LEAST_ONE(() => {
       sections.push(
         this.OR([
-          { ALT: () => this.SUBRULE(this.sets) },
-          { ALT: () => this.SUBRULE(this.removals) },
-          { ALT: () => this.SUBRULE(this.elements) },
+          { ALT: () => this.SUBRULE(this.setSection) },
+          { ALT: () => this.SUBRULE(this.removeSection) },
+          { ALT: () => this.SUBRULE(this.addOrDeleteSection) },
         ]),
       );
     });
     return sections;
   });
 
-  readonly sets = this.RULE('sets', (): RawSection => {
+  readonly setSection = this.RULE('setSection', (): RawSection => {
     const clauses: RawSet[] = [];
     this.CONSUME(t.Set);
     this.AT_LEAST_ONE_SEP({
@@ -257,21 +265,23 @@ class Grammar extends EmbeddedActionsParser {
       DEF: () => {
         const path = this.SUBRULE(this.path);
         this.CONSUME(t.Equals);
-        clauses.push({ path, ...this.SUBRULE(this.assigned) });
+        clauses.push({ path, ...this.SUBRULE(this.assignedValue) });
       },
     });
     return { name: 'SET', clauses };
   });
 
-  /** A sum may stand in parentheses as a whole, and is no operand even then. */
-  readonly assigned = this.RULE('assigned', (): RawSum => {
+  /**
+   * The right side of a SET clause. A sum may be parenthesized, but cannot be an operand even then.
+   */
+  readonly assignedValue = this.RULE('assignedValue', (): RawSum => {
     return this.OR<RawSum>([
       {
         IGNORE_AMBIGUITIES: true,
         GATE: () => !this.#isFollowedBy([t.Plus, t.Minus]),
         ALT: () => {
           this.CONSUME(t.Open);
-          const inner = this.SUBRULE(this.assigned);
+          const inner = this.SUBRULE(this.assignedValue);
           this.CONSUME(t.Close);
           return inner;
         },
@@ -290,7 +300,7 @@ class Grammar extends EmbeddedActionsParser {
     return { ...(by !== undefined && { by: by.image }), operands };
   });
 
-  readonly removals = this.RULE('removals', (): RawSection => {
+  readonly removeSection = this.RULE('removeSection', (): RawSection => {
     this.CONSUME(t.Remove);
     const clauses: RawSet[] = [];
     this.AT_LEAST_ONE_SEP({
@@ -302,7 +312,7 @@ class Grammar extends EmbeddedActionsParser {
     return { name: 'REMOVE', clauses };
   });
 
-  readonly elements = this.RULE('elements', (): RawSection => {
+  readonly addOrDeleteSection = this.RULE('addOrDeleteSection', (): RawSection => {
     const clauses: RawSet[] = [];
     const name = this.OR([
       {

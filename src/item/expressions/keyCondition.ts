@@ -1,14 +1,15 @@
 /**
- * What a query asks for: one value of the partition key, and a range of the sort key. Each key may be made
- * of several attributes. What must hold: of each there is one condition at most, and no other attribute is
- * asked for.
+ * Interprets the key condition of a query: one value of the partition key, and a range of the sort
+ * key. Each key may consist of several attributes.
+ *
+ * Invariants: Each key attribute has at most one condition, and no other attribute has any.
  */
 import { Refused } from '../refused.ts';
 import type { KeyValue } from '../keyText.ts';
 import type { Attributes } from '../value.ts';
 import type { Condition, Operand } from './tree.ts';
 
-/** The attributes that the keys are made of. */
+/** The names of the attributes that make up each key. */
 export interface KeyNames {
   readonly partition: readonly string[];
   readonly sort: readonly string[];
@@ -21,11 +22,11 @@ export interface SortRange {
 
 export interface KeyCondition {
   readonly partition: readonly KeyValue[];
-  /** Of the first attributes of the sort key: all but the last have one value. */
+  /** Conditions on a prefix of the sort key's attributes. All but the last are equalities. */
   readonly sort: readonly SortRange[];
 }
 
-/** What is asked of one attribute. */
+/** A condition on one key attribute. */
 export interface KeyTest {
   readonly name: string;
   readonly op: SortRange['op'];
@@ -45,7 +46,10 @@ function nameIn(operand: Operand): string {
   throw new Refused('KeyConditionExpressions cannot have conditions on nested attributes');
 }
 
-/** `first`: who must come first, by AWS's name; undefined: the attribute may stand anywhere. */
+/**
+ * Pass the operator's name, as AWS spells it, in the last argument if the attribute must be the
+ * first operand.
+ */
 function testOf(
   op: SortRange['op'],
   operands: readonly Operand[],
@@ -99,7 +103,7 @@ function testIn(condition: Condition, values: Attributes): KeyTest {
 const partsOf = (condition: Condition): readonly Condition[] =>
   condition.op === 'and' ? condition.of.flatMap(partsOf) : [condition];
 
-/** Whatever the table: of each attribute there is one test. */
+/** Splits a key condition into one test per attribute. These checks do not depend on the table. */
 export function keyTests(condition: Condition, values: Attributes): readonly KeyTest[] {
   const tests = partsOf(condition).map((each) => testIn(each, values));
   if (new Set(tests.map(({ name }) => name)).size < tests.length)

@@ -1,4 +1,4 @@
-/** How much an expression asks for, by the operators and functions in it. */
+/** Enforces the limit on the number of operators and functions in an expression. */
 import type { IToken } from 'chevrotain';
 import { Refused } from '../refused.ts';
 import * as t from './tokens.ts';
@@ -8,14 +8,14 @@ const operatorsMax = 300;
 export const bracketDepthMax = operatorsMax + 1;
 const counted = [t.Comparator, t.Equals, t.And, t.Or, t.Not, t.Between, t.In, t.Plus, t.Minus];
 
-/** `isUpdate`: its `=` sets, and compares nothing. */
+/** In an update expression, `=` is an assignment and does not count as an operator. */
 export function checkOperators(tokens: readonly IToken[], isUpdate: boolean): void {
   let count = 0;
   for (const [i, { tokenType }] of tokens.entries()) {
     const isCall = tokenType === t.Identifier && tokens[i + 1]?.tokenType === t.Open;
     if (isCall || (counted.includes(tokenType) && !(isUpdate && tokenType === t.Equals)))
       count += 1;
-    // Its AND is a part of it.
+    // The AND of a BETWEEN does not count separately.
     if (tokenType === t.Between) count -= 1;
     checkOperatorCount(count);
   }

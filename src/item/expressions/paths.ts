@@ -1,4 +1,4 @@
-/** What stands at a place of an item. */
+/** Looks up, formats and compares document paths. */
 import type { Attributes, Value } from '../value.ts';
 import type { Path } from './tree.ts';
 
@@ -12,17 +12,17 @@ export function valueAt(item: Attributes, path: Path): Value | undefined {
   return value;
 }
 
-/** As AWS names it in its errors. */
+/** Formats a path as AWS's error messages do. */
 export const pathText = (path: Path): string =>
   `[${path.map((part) => (typeof part === 'number' ? `[${part}]` : part)).join(', ')}]`;
 
-/** Whether one stands within the other, or both are the same. */
+/** Whether the paths are equal, or one is a prefix of the other. */
 export function overlap(a: Path, b: Path): boolean {
   const length = Math.min(a.length, b.length);
   return a.slice(0, length).every((part, i) => part === b[i]);
 }
 
-/** Whether they take the same place for a map once and for a list once. */
+/** Whether one path treats a value as a map and the other treats the same value as a list. */
 export function conflict(a: Path, b: Path): boolean {
   const at = a.findIndex((part, i) => part !== b[i]);
   return at >= 0 && at < b.length && typeof a[at] !== typeof b[at];

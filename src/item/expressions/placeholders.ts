@@ -1,6 +1,7 @@
 /**
- * What `#name` and `:value` stand for in the expressions of one request. What must hold: what is used
- * is defined, and what is defined is used.
+ * Resolves the `#name` and `:value` placeholders in the expressions of one request.
+ *
+ * Invariant: Every placeholder that is used is defined, and every one that is defined is used.
  */
 import { Refused } from '../refused.ts';
 import type { Attributes, Value } from '../value.ts';
@@ -61,7 +62,7 @@ export class Placeholders {
     return value;
   }
 
-  /** To be called when all expressions of the request were read. */
+  /** Call this after all expressions of the request have been parsed. */
   checkUsed(): void {
     for (const [kind, defined] of [
       ['Names', this.#names],

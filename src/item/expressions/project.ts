@@ -1,9 +1,12 @@
-/** The parts of an item that were asked for, in the maps and lists that they stand in. */
+/**
+ * Applies a projection: keeps the requested paths of an item, inside their enclosing maps and
+ * lists.
+ */
 import type { Attributes, Value } from '../value.ts';
 import { valueAt } from './paths.ts';
 import type { Path } from './tree.ts';
 
-/** What is left of a value: lists close up, in their order. */
+/** Returns the selected parts of a value, if any. List elements keep their order, without gaps. */
 function part(value: Value, paths: readonly Path[]): Value | undefined {
   if (paths.some((path) => path.length === 0)) return value;
   const heads = new Set(paths.map(([head]) => head));

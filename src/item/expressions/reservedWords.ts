@@ -1,5 +1,7 @@
-/** Words that no expression may use as the name of an attribute, in any case: those of AWS's page
- * "Reserved words in DynamoDB". */
+/**
+ * The words that an expression cannot use as attribute names, in upper or lower case. Source: AWS's
+ * page "Reserved words in DynamoDB".
+ */
 const words = new Set(
   `
     ABORT ABSOLUTE ACTION ADD AFTER AGENT AGGREGATE ALL ALLOCATE ALTER ANALYZE AND ANY ARCHIVE ARE

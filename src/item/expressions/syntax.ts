@@ -1,6 +1,8 @@
 /**
- * From the text of an expression to what the grammar makes of it. What must hold: what is too long or
- * too deep is refused before it is parsed; an error names the token and what stands around it.
+ * Parses the text of an expression into a syntax tree.
+ *
+ * Invariants: An expression that is too long or too deeply nested is rejected before parsing. A
+ * syntax error quotes the offending token and its neighbours.
  */
 import type { IRecognitionException, IToken } from 'chevrotain';
 import { Refused } from '../refused.ts';
@@ -15,14 +17,14 @@ const expressionBytesMax = 4 << 10;
 function checkParentheses(tokens: readonly IToken[], isUpdate: boolean): void {
   let depth = 0;
   const open: number[] = [];
-  /** Where the last parentheses that were closed began and ended. */
+  /** The token positions of the most recently closed pair of parentheses. */
   let inner = { from: -1, to: -1 };
   for (const [i, { tokenType }] of tokens.entries()) {
     if (tokenType === Open) open.push(i);
     depth = Math.max(depth, open.length);
     if (tokenType !== Close) continue;
     const from = open.pop() ?? -1;
-    // Those of a function, and of IN, cannot be left out.
+    // The parentheses of a function call or of IN are never redundant.
     const isNeeded = [Identifier, In].some((type) => type === tokens[from - 1]?.tokenType);
     if (inner.from === from + 1 && inner.to === i - 1 && !isNeeded)
       throw new Refused('The expression has redundant parentheses;');
@@ -52,7 +54,7 @@ interface Rules {
   readonly update: RawSection[];
 }
 
-/** Programs send the same few expressions again and again. */
+/** Parse results are cached, because applications send the same few expressions repeatedly. */
 const knownMax = 1_000;
 const known = new Map<string, Rules[keyof Rules]>();
 
@@ -84,10 +86,13 @@ function parseNew<K extends keyof Rules>(rule: K, text: string): Rules[K] {
   return parsed;
 }
 
-/** Where a test begins it is the second token that tells what it is: so that one is wrong. */
+/**
+ * Returns the position of the offending token. At the start of a term, the parser chooses a rule by
+ * the second token, so that is the offending one.
+ */
 function placeOf({ token, context }: IRecognitionException, tokens: readonly IToken[]): number {
   const at = tokens.indexOf(token);
   if (at < 0) return tokens.length;
   const begins = [Identifier, Name, Value].includes(token.tokenType);
-  return context.ruleStack.at(-1) === 'one' && begins ? at + 1 : at;
+  return context.ruleStack.at(-1) === 'term' && begins ? at + 1 : at;
 }

@@ -1,4 +1,4 @@
-/** The words of all expressions. What must hold: whatever is written is some token. */
+/** The lexer for expressions. It never fails, because every character belongs to some token. */
 import { createToken, Lexer } from 'chevrotain';
 import type { IToken, TokenType } from 'chevrotain';
 
@@ -30,10 +30,10 @@ export const CloseIndex = sign('CloseIndex', ']');
 export const Comma = sign('Comma', ',');
 export const Dot = sign('Dot', '.');
 const Space = createToken({ name: 'Space', pattern: /\s+/, group: Lexer.SKIPPED });
-/** In no rule: it is refused where it stands. */
+/** Matches any other character. No rule accepts it, so the parser reports a syntax error there. */
 const Other = createToken({ name: 'Other', pattern: /[^\s]/ });
 
-/** What stands between two operands of a condition. */
+/** The operators that can appear between two operands of a condition. */
 export const comparing: readonly TokenType[] = [Comparator, Equals, Between, In];
 
 const keywords = [And, Or, Not, Between, In, Set, Remove, Add, Delete];

@@ -1,10 +1,12 @@
 /**
- * Expressions as they were understood. What must hold: they are plain data, so that they go to
- * the leader as JSON; values stand beside them, under their placeholders.
+ * The types of parsed and validated expressions.
+ *
+ * Invariants: The trees are plain data, so that they can be sent to the leader as JSON. They refer
+ * to values by placeholder, and the values are sent separately.
  */
 import type { Attributes } from '../value.ts';
 
-/** Names of attributes, and places in lists. */
+/** A document path: a sequence of attribute names and list indexes. */
 export type Path = readonly (string | number)[];
 
 export type Operand =
@@ -26,6 +28,7 @@ export type Condition =
       readonly high: Operand;
     }
   | { readonly op: 'in'; readonly operand: Operand; readonly among: readonly Operand[] }
+  /** `is` is true for `attribute_exists`, and false for `attribute_not_exists`. */
   | { readonly op: 'exists'; readonly path: Path; readonly is: boolean }
   | {
       readonly op: 'type' | 'beginsWith' | 'contains';
@@ -45,12 +48,12 @@ export type SetOperand =
 export interface Update {
   readonly set: readonly { readonly path: Path; readonly to: SetOperand }[];
   readonly remove: readonly Path[];
-  /** The names of values. */
+  /** In ADD and DELETE clauses, `value` is the name of a placeholder. */
   readonly add: readonly { readonly path: Path; readonly value: string }[];
   readonly delete: readonly { readonly path: Path; readonly value: string }[];
 }
 
-/** What an expression is evaluated on. */
+/** The item and the placeholder values against which an expression is evaluated. */
 export interface Scope {
   readonly item: Attributes;
   readonly values: Attributes;

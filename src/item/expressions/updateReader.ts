@@ -1,6 +1,8 @@
 /**
- * From the grammar's view of an update to one that can be applied. What must hold: no two of its paths
- * stand in each other's way, and no section comes twice.
+ * Validates the syntax tree of an update expression, and converts it into a tree that can be
+ * applied.
+ *
+ * Invariants: No two paths overlap or conflict, and no section appears twice.
  */
 import { Refused } from '../refused.ts';
 import type { RawOperand, RawSection, RawSet } from './grammar.ts';
@@ -118,7 +120,7 @@ export class UpdateReader {
   }
 }
 
-/** As AWS calls types in errors of ADD and DELETE. */
+/** The type names that AWS uses in errors about ADD and DELETE. */
 const typeNames = new Map([
   ['S', 'STRING'],
   ['N', 'NUMBER'],

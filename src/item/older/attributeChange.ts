@@ -1,7 +1,8 @@
 /**
- * Changes of attributes as clients wrote them before there were expressions: an action for each. What
- * must hold: an action has a value that it can work with; what comes of it is an update like those of
- * expressions.
+ * Converts the legacy `AttributeUpdates` parameter, which has one action per attribute, into the
+ * same tree as an update expression.
+ *
+ * Invariant: Every action has a value of a type that it accepts.
  */
 import type { Path, SetOperand, Update } from '../expressions/tree.ts';
 import { invalidValues } from '../refused.ts';
@@ -27,14 +28,14 @@ function check({ action, value }: AttributeChange): void {
     throw invalidValues(`ADD action is not supported for the type ${value.type}`);
 }
 
-/** What is added to a list stands at its end. */
+/** Translates ADD on a list, which appends to it. */
 function longer(path: Path, value: string, keep: Keep): SetOperand {
   const none: SetOperand = { op: 'value', name: keep({ type: 'L', value: [] }) };
   const left: SetOperand = { op: 'ifNotExists', path, other: none };
   return { op: 'listAppend', left, right: { op: 'value', name: value } };
 }
 
-/** Throws Refused. */
+/** Throws a validation error if a change is invalid. */
 export function updateOf(changes: readonly AttributeChange[], keep: Keep): Update {
   for (const change of changes) check(change);
   const update = {

@@ -1,7 +1,8 @@
 /**
- * Conditions as clients wrote them before there were expressions: an attribute, an operator, and values
- * to hold it against. What must hold: an operator has as many values as it takes, and of types that it
- * can work with; what comes of it is a condition like those of expressions.
+ * Converts a legacy condition (an attribute, a `ComparisonOperator` and a list of values) into the
+ * same tree as a condition expression.
+ *
+ * Invariant: Every operator has the right number of values, of types that it accepts.
  */
 import type { Comparator, Condition, Operand } from '../expressions/tree.ts';
 import { invalidValues } from '../refused.ts';
@@ -10,12 +11,12 @@ import type { Value } from '../value.ts';
 
 export interface Comparison {
   readonly name: string;
-  /** As AWS calls it. */
+  /** AWS's name of the operator, such as EQ or BEGINS_WITH. */
   readonly operator: string;
   readonly values: readonly Value[];
 }
 
-/** Keeps a value beside the condition, and gives the name that it has there. */
+/** Stores a value for the expression to refer to, and returns its placeholder. */
 export type Keep = (value: Value) => string;
 
 const comparators = new Map<string, Comparator>([
@@ -38,7 +39,7 @@ function takesType(operator: string, type: string): boolean {
   return type === 'S' || type === 'B' || (type === 'N' && operator !== 'BEGINS_WITH');
 }
 
-/** Throws Refused. */
+/** Throws a validation error if the comparison is invalid. */
 export function checkComparison({ operator, values }: Comparison): void {
   if (!takesCount(operator, values.length))
     throw invalidValues(`Invalid number of argument(s) for the ${operator} ComparisonOperator`);
@@ -76,7 +77,7 @@ export function conditionOf({ name, operator, values }: Comparison, keep: Keep):
       return { op: 'contains', left: operand, right: first! };
     case 'NOT_CONTAINS': {
       const contains: Condition = { op: 'contains', left: operand, right: first! };
-      // Of an attribute that is not there neither of the two is true.
+      // For a missing attribute, both CONTAINS and NOT_CONTAINS are false.
       const isThere: Condition = { op: 'exists', path, is: true };
       return { op: 'and', of: [isThere, { op: 'not', of: contains }] };
     }

@@ -1,4 +1,4 @@
-/** The part of the grammar that says which items are meant. */
+/** The part of the PartiQL grammar that parses WHERE conditions. */
 import type { RawComparison, RawCondition, RawOperand, RawPath } from '../expressions/grammar.ts';
 import { LiteralGrammar, textOf } from './literals.ts';
 import * as t from './tokens.ts';
@@ -31,24 +31,24 @@ export class ConditionGrammar extends LiteralGrammar {
     this.AT_LEAST_ONE_SEP({
       SEP: t.Or,
       DEF: () => {
-        of.push(this.SUBRULE(this.all));
+        of.push(this.SUBRULE(this.conjunction));
       },
     });
     return of.length === 1 ? of[0]! : { is: 'or', of };
   });
 
-  readonly all = this.RULE('all', (): RawCondition => {
+  readonly conjunction = this.RULE('conjunction', (): RawCondition => {
     const of: RawCondition[] = [];
     this.AT_LEAST_ONE_SEP({
       SEP: t.And,
       DEF: () => {
-        of.push(this.SUBRULE(this.one));
+        of.push(this.SUBRULE(this.term));
       },
     });
     return of.length === 1 ? of[0]! : { is: 'and', of };
   });
 
-  readonly one = this.RULE('one', (): RawCondition => {
+  readonly term = this.RULE('term', (): RawCondition => {
     let isDenied = false;
     this.MANY(() => {
       this.CONSUME(t.Not);
@@ -103,11 +103,11 @@ export class ConditionGrammar extends LiteralGrammar {
         },
       },
       { ALT: () => ({ is: 'test', first, compared: this.SUBRULE(this.comparison) }) },
-      { ALT: () => ({ is: 'test', first, compared: this.SUBRULE(this.within) }) },
+      { ALT: () => ({ is: 'test', first, compared: this.SUBRULE(this.betweenOrIn) }) },
       {
         ALT: () => {
           this.CONSUME1(t.Not);
-          return { is: 'not', of: { is: 'test', first, compared: this.SUBRULE1(this.within) } };
+          return { is: 'not', of: { is: 'test', first, compared: this.SUBRULE1(this.betweenOrIn) } };
         },
       },
     ]);
@@ -121,7 +121,7 @@ export class ConditionGrammar extends LiteralGrammar {
     return { by: image === '!=' ? '<>' : image, operands: [this.SUBRULE(this.operand)] };
   });
 
-  readonly within = this.RULE('within', (): RawComparison => {
+  readonly betweenOrIn = this.RULE('betweenOrIn', (): RawComparison => {
     let operands: RawOperand[] = [];
     const by = this.OR([
       {

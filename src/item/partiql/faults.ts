@@ -1,6 +1,8 @@
 /**
- * What is wrong with a statement that is not well-formed, in the words of AWS's parser. What must hold: the
- * first fault is told, and by what stands before it: an expression that is complete, or one that is not.
+ * Produces the syntax errors of PartiQL statements, in the wording of AWS's parser.
+ *
+ * Invariant: Only the first error is reported. Its message depends on whether the preceding tokens
+ * form a complete expression.
  */
 import type { IToken, TokenType } from 'chevrotain';
 import { Refused } from '../refused.ts';
@@ -25,7 +27,10 @@ const ending: readonly TokenType[] = [
 const joining: readonly TokenType[] = [t.Comparator, t.Equals, t.And, t.Or, t.Plus, t.Minus, t.In];
 const operators: readonly TokenType[] = [t.Comparator, t.Equals, t.Plus, t.Minus, t.Star];
 
-/** `at`: of the first token that nothing allows; beyond the last one where the statement ends too early. */
+/**
+ * `at` is the position of the first unexpected token, or past the last token if the statement ends
+ * too early.
+ */
 function faultAt(tokens: readonly IToken[], at: number): string {
   const [first, before, wrong] = [0, at - 1, at].map((place) => tokens[place]?.tokenType);
   const isThere = (...types: readonly TokenType[]): boolean =>
@@ -72,7 +77,10 @@ function checkTypeName(token: IToken | undefined): void {
   );
 }
 
-/** Checks the names that the grammar takes on trust. Tokens from `end` on were not parsed. */
+/**
+ * Checks the names that the grammar accepts without validation. Tokens from `end` on were not
+ * parsed.
+ */
 export function checkNames(tokens: readonly IToken[], end: number): void {
   for (const [i, { tokenType, image }] of tokens.slice(0, end).entries()) {
     const next = tokens[i + 1];

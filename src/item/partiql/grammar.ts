@@ -1,13 +1,17 @@
 /**
- * The grammar of statements. What must hold: conditions and updates come out as those of expressions do,
- * with a placeholder for each name and each value, so that the same readers judge them.
+ * The grammar of PartiQL statements.
+ *
+ * Invariant: Conditions and updates produce the same syntax trees as expressions do, with a
+ * placeholder for each name and value, so that the same code validates both.
  */
 import type { RawCondition, RawPath, RawSection, RawSet, RawSum } from '../expressions/grammar.ts';
 import { ConditionGrammar } from './conditions.ts';
 import * as t from './tokens.ts';
 
 export interface Returning {
+  /** ALL or MODIFIED. */
   readonly of: string;
+  /** OLD or NEW. */
   readonly when: string;
 }
 
@@ -15,7 +19,7 @@ export type RawStatement = { readonly table: string } & (
   | {
       readonly is: 'select';
       readonly index: string | undefined;
-      /** Undefined: whole items. */
+      /** The selected paths. Undefined for `SELECT *`. */
       readonly paths: readonly RawPath[] | undefined;
       readonly where: RawCondition | undefined;
       readonly order: readonly { readonly path: RawPath; readonly isReverse: boolean }[];
@@ -44,9 +48,9 @@ class Grammar extends ConditionGrammar {
     return this.OR<RawStatement>([
       { ALT: () => this.SUBRULE(this.select) },
       { ALT: () => this.SUBRULE(this.insert) },
-      { ALT: () => this.SUBRULE(this.change) },
-      { ALT: () => this.SUBRULE(this.changeFrom) },
-      { ALT: () => this.SUBRULE(this.removal) },
+      { ALT: () => this.SUBRULE(this.update) },
+      { ALT: () => this.SUBRULE(this.updateFrom) },
+      { ALT: () => this.SUBRULE(this.deleteFrom) },
     ]);
   });
 
@@ -103,7 +107,7 @@ class Grammar extends ConditionGrammar {
     return { is: 'insert', table, item: (item as { name: string }).name };
   });
 
-  readonly change = this.RULE('change', (): RawStatement => {
+  readonly update = this.RULE('update', (): RawStatement => {
     this.CONSUME(t.Update);
     const table = this.SUBRULE(this.name);
     const sections = this.SUBRULE(this.sections);
@@ -113,7 +117,7 @@ class Grammar extends ConditionGrammar {
   });
 
   /** `FROM t WHERE … SET …` is another spelling of UPDATE. */
-  readonly changeFrom = this.RULE('changeFrom', (): RawStatement => {
+  readonly updateFrom = this.RULE('updateFrom', (): RawStatement => {
     this.CONSUME(t.From);
     const table = this.SUBRULE(this.name);
     const where = this.OPTION(() => this.SUBRULE(this.where));
@@ -127,15 +131,15 @@ class Grammar extends ConditionGrammar {
     this.AT_LEAST_ONE(() => {
       sections.push(
         this.OR([
-          { ALT: () => this.SUBRULE(this.sets) },
-          { ALT: () => this.SUBRULE(this.removals) },
+          { ALT: () => this.SUBRULE(this.setSection) },
+          { ALT: () => this.SUBRULE(this.removeSection) },
         ]),
       );
     });
     return sections;
   });
 
-  readonly sets = this.RULE('sets', (): RawSection => {
+  readonly setSection = this.RULE('setSection', (): RawSection => {
     const clauses: RawSet[] = [];
     this.CONSUME(t.Set);
     this.AT_LEAST_ONE_SEP({
@@ -143,18 +147,18 @@ class Grammar extends ConditionGrammar {
       DEF: () => {
         const path = this.SUBRULE(this.path);
         this.CONSUME(t.Equals);
-        clauses.push({ path, ...this.SUBRULE(this.assigned) });
+        clauses.push({ path, ...this.SUBRULE(this.assignedValue) });
       },
     });
     return { name: 'SET', clauses };
   });
 
-  readonly assigned = this.RULE('assigned', (): RawSum => {
+  readonly assignedValue = this.RULE('assignedValue', (): RawSum => {
     return this.OR<RawSum>([
       {
         ALT: () => {
           this.CONSUME(t.Open);
-          const inner = this.SUBRULE(this.assigned);
+          const inner = this.SUBRULE(this.assignedValue);
           this.CONSUME(t.Close);
           return inner;
         },
@@ -176,7 +180,7 @@ class Grammar extends ConditionGrammar {
     return { operands, ...(by !== undefined && { by }) };
   });
 
-  readonly removals = this.RULE('removals', (): RawSection => {
+  readonly removeSection = this.RULE('removeSection', (): RawSection => {
     const clauses: RawSet[] = [];
     this.CONSUME(t.Remove);
     this.AT_LEAST_ONE_SEP({
@@ -188,7 +192,7 @@ class Grammar extends ConditionGrammar {
     return { name: 'REMOVE', clauses };
   });
 
-  readonly removal = this.RULE('removal', (): RawStatement => {
+  readonly deleteFrom = this.RULE('deleteFrom', (): RawStatement => {
     this.CONSUME(t.Delete);
     this.CONSUME(t.From);
     const table = this.SUBRULE(this.name);

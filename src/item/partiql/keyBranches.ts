@@ -11,11 +11,11 @@ export type KeyTree =
   | {
       readonly op: 'and' | 'or';
       readonly of: readonly KeyTree[];
-      /** Some operands say nothing about keys, and were left out. */
+      /** Some operands do not test keys, and were left out. */
       readonly hasFilter: boolean;
     };
 
-/** Undefined if `testIn` finds no key test in the condition. */
+/** Returns undefined if the callback finds no key test in the condition. */
 export function keyTreeOf(
   given: Condition,
   testIn: (condition: Condition) => KeyTest | undefined,

@@ -1,4 +1,4 @@
-/** What a WHERE says of the keys of a table. */
+/** Extracts the conditions on a table's keys from a WHERE clause. */
 import { keyTests } from '../expressions/keyCondition.ts';
 import type { KeyTest } from '../expressions/keyCondition.ts';
 import type { Condition, Operand } from '../expressions/tree.ts';
@@ -10,7 +10,9 @@ const isAttribute = (operand: Operand, name: string | undefined): boolean =>
 
 const isValue = ({ op }: Operand): boolean => op === 'value';
 
-/** An attribute against values of the statement, which a query can look up. */
+/**
+ * Whether the condition compares the attribute with constants in a way that a query can look up.
+ */
 function isRange(condition: Condition, name: string | undefined): boolean {
   switch (condition.op) {
     case '=':
@@ -87,7 +89,10 @@ export interface OneItem {
   readonly others: readonly Condition[];
 }
 
-/** Undefined: it leaves open which item is meant. */
+/**
+ * Splits a WHERE clause into one item's key and the remaining conditions. Returns undefined unless
+ * every key attribute has an equality.
+ */
 export function itemIn(
   where: readonly Condition[],
   values: Attributes,

@@ -1,19 +1,22 @@
-/** The part of the grammar that names and values have. */
+/** The part of the PartiQL grammar that parses names and literal values. */
 import { EmbeddedActionsParser } from 'chevrotain';
 import type { IToken } from 'chevrotain';
 import type { RawOperand } from '../expressions/grammar.ts';
 import * as t from './tokens.ts';
 
-/** A value as it was written; `json`: as AWS writes it in requests. */
+/** A literal as written. `json` holds a scalar in DynamoDB's JSON format. */
 export type Literal =
   | { readonly is: 'json'; readonly json: Readonly<Record<string, unknown>> }
-  /** Its number among those that the request brings. */
+  /** A `?`, where `at` is its index in the request's parameters. */
   | { readonly is: 'parameter'; readonly at: number }
   | { readonly is: 'list' | 'set'; readonly of: readonly Literal[] }
   | { readonly is: 'map'; readonly of: readonly (readonly [string, Literal])[] };
 
 export class LiteralGrammar extends EmbeddedActionsParser {
-  /** What the placeholders of the statement stand for, by their numbers. */
+  /**
+   * The names and values that the statement's generated placeholders refer to, by placeholder
+   * number.
+   */
   names: string[] = [];
   values: Literal[] = [];
   parameters = 0;

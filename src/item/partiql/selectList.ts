@@ -1,15 +1,22 @@
-/** The names under which a SELECT gives what it lists. What must hold: no value takes the place of another. */
+/**
+ * Names the attributes in the result of a SELECT.
+ *
+ * Invariant: Two different paths never get the same name.
+ */
 import type { Path } from '../expressions/tree.ts';
 import { Refused } from '../refused.ts';
 
-/** What a path leads to stands under its last name. */
+/**
+ * A selected value is named after the last attribute name in its path, plus any list indexes that
+ * follow.
+ */
 export function nameOf(path: Path): string {
   const at = path.findLastIndex((part) => typeof part === 'string');
   const places = path.slice(at + 1).map((place) => `[${place}]`);
   return `${path[at]}${places.join('')}`;
 }
 
-/** A path that is listed twice loses nothing. */
+/** Rejects different paths that would get the same name. Listing the same path twice is allowed. */
 export function checkSelectList(paths: readonly Path[]): void {
   const named = new Map<string, string>();
   for (const path of paths) {

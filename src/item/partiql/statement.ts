@@ -1,6 +1,8 @@
 /**
- * Statements as they were understood: the trees of expressions, and the values that those speak of. What
- * must hold: each value of the request has its place in the statement, and none is left over.
+ * Parses and validates a PartiQL statement, producing expression trees and the values that they
+ * refer to.
+ *
+ * Invariant: The request has exactly as many parameters as the statement has `?` markers.
  */
 import { ConditionReader } from '../expressions/condition.ts';
 import type { RawCondition, RawOperand, RawSection, RawSet } from '../expressions/grammar.ts';
@@ -20,11 +22,14 @@ import { checkSelectList } from './selectList.ts';
 import { parse } from './syntax.ts';
 import type { Parsed } from './syntax.ts';
 
-/** `where`: conditions that must all hold. */
+/** A validated statement. `where` lists conditions that must all hold. */
 export type Statement = { readonly table: string; readonly values: Attributes } & (
   | {
       readonly is: 'select';
-      /** Of a transaction that writes: it has to find an item. */
+      /**
+       * The statement is an `EXISTS(…)` condition check in a write transaction, and must match an
+       * item.
+       */
       readonly isCheck: boolean;
       readonly index: string | undefined;
       readonly paths: readonly Path[] | undefined;
@@ -36,7 +41,7 @@ export type Statement = { readonly table: string; readonly values: Attributes } 
       readonly is: 'update';
       readonly update: Update;
       readonly where: readonly Condition[];
-      /** As `ReturnValues` of UpdateItem has it. */
+      /** The RETURNING clause, as the equivalent `ReturnValues` of UpdateItem. */
       readonly returned: string | undefined;
     }
   | {
@@ -111,7 +116,10 @@ const setFunctions = new Map([
   ['set_delete', 'DELETE'],
 ]);
 
-/** `SET a = set_add(a, …)` is what `ADD a …` is in an expression. */
+/**
+ * Groups the clauses by section. `SET a = set_add(a, …)` becomes `ADD a …`, and `set_delete`
+ * becomes DELETE.
+ */
 function sectionsOf(
   sections: readonly RawSection[],
   placeholders: Placeholders,
@@ -151,12 +159,12 @@ function elementOf(
   return { path, operands: [element] };
 }
 
-/** `parameters`: values as AWS writes them in JSON. */
+/** `parameters` holds attribute values in DynamoDB's JSON format. */
 export function statementOf(text: string, parameters: readonly unknown[]): Statement {
   const { raw, isCheck, names, values: literals, parameters: count, locate } = parse(text);
   if (count !== parameters.length)
     throw new Refused("Number of parameters in request and statement don't match.");
-  // An item is no value itself: its levels begin with its attributes.
+  // The inserted item is not itself a value, so nesting levels are counted from its attributes.
   const depth = raw.is === 'insert' ? -1 : 0;
   const values = new Map(
     literals.map((literal, i) => [`:${i}`, valueOf(jsonOf(literal, parameters), depth)]),

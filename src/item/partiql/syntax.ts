@@ -1,6 +1,7 @@
 /**
- * From the text of a statement to what the grammar makes of it. What must hold: what is too deep is
- * refused before it is parsed.
+ * Parses the text of a PartiQL statement into a syntax tree.
+ *
+ * Invariant: A statement that is nested too deeply is rejected before parsing.
  */
 import type { IToken } from 'chevrotain';
 import type { RawOperand } from '../expressions/grammar.ts';
@@ -24,11 +25,11 @@ function checkDepth(tokens: readonly IToken[]): void {
 
 export interface Parsed {
   readonly raw: RawStatement;
-  /** `EXISTS(…)` stands around it. */
+  /** The statement is wrapped in `EXISTS(…)`. */
   readonly isCheck: boolean;
   readonly names: ReadonlyMap<string, string>;
   readonly values: readonly Literal[];
-  /** So many values the request brings. */
+  /** The number of `?` parameters that the request must supply. */
   readonly parameters: number;
   /** The position of a call or path, for error messages. */
   readonly locate: (operand: RawOperand) => string;
@@ -45,7 +46,7 @@ const functions = new Set([
   'set_delete',
 ]);
 
-/** It is no keyword: attributes may be called so. */
+/** EXISTS is not a keyword token, because attributes may have that name. */
 const isExists = (tokens: readonly IToken[]): boolean =>
   [...tokens.slice(0, 3), ...tokens.slice(-1)].map(({ image }) => image.toUpperCase()).join(' ') ===
   'EXISTS ( SELECT )';
@@ -77,7 +78,9 @@ function parseNew(text: string): Parsed {
   return { raw, isCheck, names, values: grammar.values, parameters: grammar.parameters, locate };
 }
 
-/** Programs send the same few statements again and again, with other parameters. */
+/**
+ * Parse results are cached, because applications repeat a few statements with different parameters.
+ */
 const knownMax = 1_000;
 const known = new Map<string, Parsed>();
 

@@ -1,9 +1,11 @@
-/** The words of statements. What must hold: whatever is written is some token. */
+/**
+ * The lexer for PartiQL statements. It never fails, because every character belongs to some token.
+ */
 import { createToken, Lexer } from 'chevrotain';
 import type { IToken, TokenType } from 'chevrotain';
 
 export const Identifier = createToken({ name: 'Identifier', pattern: /[A-Za-z_$][A-Za-z0-9_$]*/ });
-/** No attribute is called by these without quotes. */
+/** An attribute with one of these names must be quoted. */
 export const keywords: TokenType[] = [];
 const keyword = (name: string): TokenType => {
   const token = createToken({ name, pattern: new RegExp(name, 'i'), longer_alt: Identifier });
@@ -49,7 +51,7 @@ export const NumberText = createToken({
   name: 'NumberText',
   pattern: /(?:[0-9]+(?:\.[0-9]*)?|\.[0-9]+)(?:[eE][+-]?[0-9]+)?/,
 });
-/** Of a place in a list. */
+/** A non-negative integer, which can also serve as a list index. */
 export const Whole = createToken({
   name: 'Whole',
   pattern: /[0-9]+(?![0-9.eE])/,
@@ -78,7 +80,7 @@ const Comment = createToken({
   pattern: /--.*|\/\*[\s\S]*?\*\//,
   group: Lexer.SKIPPED,
 });
-/** In no rule: it is refused where it stands. */
+/** Matches any other character. No rule accepts it, so the parser reports a syntax error there. */
 const Other = createToken({ name: 'Other', pattern: /[^\s]/ });
 
 export const opening = [Open, OpenList, OpenMap, OpenSet];
