@@ -1,4 +1,7 @@
-/** `triad backup` and `triad restore`: a stopped region, copied whole and made anew. */
+/**
+ * `triad backup` copies a stopped region, and `triad restore` recreates a region from a backup or
+ * an archive.
+ */
 import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
 import { backUp } from '../services/backup/backup.ts';
@@ -56,7 +59,8 @@ function missingText(missing: readonly string[]): string {
   const text =
     ` Not in the backup: ${missing.join(', ')}. Start those that are still ` +
     'members with empty folders, and they will be rebuilt.';
-  // Where replicas stand by now, and the groups of tables, only the nodes' own logs tell.
+  // The affected groups cannot be named here: only the nodes' logs record which groups exist and
+  // where their replicas are.
   return missing.length === 1
     ? text
     : `${text} A group that had two replicas on those nodes may lack acknowledged ` +
@@ -74,11 +78,11 @@ interface RestoreFlags {
   readonly allowPartial?: boolean;
 }
 
-/** With its zone, or nobody would know which hour is meant. */
+/** Parses a timestamp, which must include a time zone to be unambiguous. */
 function time(input: string): number {
   if (input === 'latest') return Infinity;
   const atMs = /(Z|[+-]\d\d:?\d\d)$/.test(input) ? Date.parse(input) : NaN;
-  // Date.parse takes February 30 for a day in March.
+  // Date.parse accepts February 30 as a day in March, so check that the date survives a round trip.
   const day = /^\d{4}-\d\d-\d\d/.exec(input)?.[0];
   if (Number.isNaN(atMs) || (day !== undefined && !timeText(Date.parse(day)).startsWith(day))) {
     throw new SyntaxError(

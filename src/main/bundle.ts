@@ -9,7 +9,7 @@ const modifiedMs = (path: string): number | undefined =>
 /** Falls back to `importModule` if the bundle is missing or the sources were compiled after it. */
 export function importBundle<T>(name: string, importModule: () => Promise<T>): Promise<T> {
   const bundle = `../../quick-triad/${name}`;
-  // An installed package has no build records.
+  // An installed package has no .tsbuildinfo files, and so always uses the bundle.
   const compiledMs = Math.max(
     ...projects.map((each) => modifiedMs(`../${each}/.tsbuildinfo`) ?? 0),
   );

@@ -1,4 +1,7 @@
-/** `triad canary`: a customer in one zone, who tells the control plane how he is served. */
+/**
+ * `triad canary` acts as a client in one zone, and reports the availability that it sees to the
+ * control plane.
+ */
 import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
 import type { Logger } from 'pino';
@@ -54,7 +57,7 @@ async function startCanaryOf(flags: CanaryFlags, log: Logger): Promise<Canary> {
   const send = sendReports(region, { keys }, (told, message) =>
     log.warn({ zone, ...told }, message),
   );
-  // The other processes of a region are spared the signer.
+  // Imported lazily, so that other commands do not load the request signer.
   const { signedHttp } = await import('../services/availability/signedHttp.ts');
   return new Canary({
     zone,
@@ -68,7 +71,10 @@ async function startCanaryOf(flags: CanaryFlags, log: Logger): Promise<Canary> {
   });
 }
 
-/** One for each zone that has storage nodes, with the key of a region on one machine. */
+/**
+ * Starts a canary in each zone that has storage nodes, using the default access key of a local
+ * region.
+ */
 export async function startCanariesOf(
   config: string,
   endpoint: string,

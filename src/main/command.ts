@@ -1,4 +1,4 @@
-/** What the commands have in common: how their arguments are read, and how they end. */
+/** Helpers that all commands share: argument parsers, shutdown signals and exit codes. */
 import { roleVariable } from '../services/local/roleVariable.ts';
 import {
   DiskFailed,
@@ -17,10 +17,13 @@ export const heldBrief =
   'Check a sample of live protocol steps against Membership.tla and ' +
   'Replication.tla, and log violations (requires Java)';
 
-/** npx passes a Ctrl-C on that the terminal has sent here too: what comes so soon is the same one. */
+/**
+ * npx forwards a Ctrl-C that the terminal also sends directly, so a repeat within this time is
+ * ignored.
+ */
 const echoMs = 200;
 
-/** The second one ends the process at once. */
+/** Calls the handler on the first Ctrl-C. A second Ctrl-C exits the process immediately. */
 function atFirstCtrlC(work: () => void): void {
   const heard = (): void => {
     setTimeout(() => process.off('SIGINT', heard), echoMs).unref();
@@ -29,7 +32,10 @@ function atFirstCtrlC(work: () => void): void {
   process.on('SIGINT', heard);
 }
 
-/** Settled by the first Ctrl-C or SIGTERM, and when the process that started this one is gone. */
+/**
+ * Resolves on the first Ctrl-C or SIGTERM, or when the parent process exits. A process that `triad
+ * dev` started ignores the first Ctrl-C, because its parent stops the processes in order.
+ */
 export function asked(): Promise<void> {
   return new Promise<void>((done) => {
     const isRole = process.env[roleVariable] !== undefined && process.send !== undefined;
@@ -37,10 +43,10 @@ export function asked(): Promise<void> {
     process.once('SIGTERM', () => done());
     if (process.send === undefined) return;
     process.once('disconnect', () => done());
-    // It may have gone while this one was still starting: nobody hears of that again.
+    // The parent may have exited while this process was starting, and that event is not repeated.
     if (!process.connected) done();
   }).then(() => {
-    // A channel to the parent that is listened to would keep the process from ending.
+    // An open IPC channel with a listener would keep the process alive.
     if (process.connected) process.disconnect();
   });
 }
@@ -58,7 +64,7 @@ export const within =
     throw new RangeError(`${input} is not between ${least} and ${most}`);
   };
 
-/** Runs until it is asked to end, or fails. */
+/** Runs a command. If it throws, prints the error and sets the exit code. */
 export async function until(name: string, work: () => Promise<void>): Promise<void> {
   try {
     await work();

@@ -1,7 +1,9 @@
 /**
- * The database's command line: a whole region on this machine, one role of a region, or how a
- * region stands. Exit codes: 0 ended as asked, 1 failed or found different, 2 usage, 3 not all could
- * be compared, 5 a node's disk has failed and must not be trusted again, 130 interrupted.
+ * The `triad` command line, which runs a whole region on this machine, runs one process of a
+ * region, or inspects a region.
+ *
+ * Exit codes: 0 success, 1 failure or a difference found, 2 usage error, 3 incomplete comparison, 5
+ * a node's disk has failed and must not be trusted again, 130 interrupted.
  */
 import { buildApplication, buildRouteMap, run } from '@stricli/core';
 import type { Command, CommandContext, StricliProcess } from '@stricli/core';
@@ -60,6 +62,6 @@ export async function runCommandLine(args: readonly string[]): Promise<void> {
   const { stdout, stderr, env } = process;
   const seen: StricliProcess = { stdout, stderr, env };
   await run(application, args, { process: seen });
-  // Stricli's own codes are negative: an unknown command or flag.
+  // Stricli reports an unknown command or flag with its own negative codes. Those are usage errors.
   if (typeof seen.exitCode === 'number' && seen.exitCode !== 0) process.exitCode = 2;
 }

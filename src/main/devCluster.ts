@@ -1,4 +1,6 @@
-/** `triad dev`: a whole region on this machine, each role a process of this same program. */
+/**
+ * `triad dev` runs a whole region on this machine, by default with a child process for each role.
+ */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -54,7 +56,7 @@ async function startInProcess(flags: DevFlags, o: Starting): Promise<RegionConfi
     const flag = held ? '--held' : '--record';
     throw new BadConfig(`${flag} cannot be combined with --in-process`);
   }
-  // Before a new region is made for nothing.
+  // Check the port first, so that a new region is not created in vain.
   if (port !== undefined) await endpointFree({ host: loopback, port });
   const started = await startInProcessRegion({
     ...layoutOf(flags, o.folder),

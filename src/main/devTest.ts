@@ -3,7 +3,7 @@ import { BadConfig } from '../services/region/regionConfig.ts';
 import type { DevFlags } from './devCommand.ts';
 import { startTestServer } from './testServer.ts';
 
-/** DynamoDB Local's. */
+/** The same as DynamoDB Local's. */
 const defaultPort = 8000;
 
 const needFullRegion = ['data', 'record', 'held', 'canaries', 'regions', 'region'] as const;

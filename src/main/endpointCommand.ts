@@ -1,4 +1,4 @@
-/** `triad endpoint`: the door for DynamoDB's clients, beside a region that runs. */
+/** `triad endpoint` serves the DynamoDB API for a running region. */
 import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
 import type { Logger } from 'pino';
@@ -37,7 +37,10 @@ import { logger } from './logger.ts';
 import { startWhole } from './startWhole.ts';
 import type { AtEnd } from './startWhole.ts';
 
-/** AWS's own begin with as many partitions; here each node leads one, if it can. */
+/**
+ * The initial number of partitions of an on-demand table, as on AWS. A region with fewer storage
+ * nodes uses one per node.
+ */
 const onDemandMax = 4;
 
 interface EndpointFlags extends AccessFlags, RegionsFlags {
@@ -53,7 +56,7 @@ type Serving = Pick<
   'config' | 'host' | 'port' | 'throttle' | 'acceptSse' | 'region' | 'regions'
 >;
 
-/** Undefined: the region has no metadata service. */
+/** Returns undefined if the region has no metadata service. */
 function routerOf(
   { region, metadata = [] }: RegionConfig,
   keys: KeyRing | undefined,
@@ -101,7 +104,7 @@ async function startParts(
   atEnd(() => asked?.close());
   const router = routerOf(region, keys);
   atEnd(() => router?.close());
-  // The other processes of a region are spared its grammars.
+  // Imported lazily, so that other commands do not load the expression grammars.
   const { startEndpoint } = await import('../api/http/endpoint.ts');
   const { archiveAccess } = await import('../services/backup/archiveAccess.ts');
   const archive = await archiveAccess(region);
@@ -128,7 +131,7 @@ async function startParts(
     admission: { isHeld: throttle },
     ownGroups: {
       onDemand: Math.min(onDemandMax, staying.length),
-      // The control plane looks by itself, too, only later.
+      // A failure is harmless: the control plane also polls for tables to place, only later.
       wake: () => void fetchPage(region.control, '/placing', { keys }).catch(() => undefined),
     },
     ...((secrets ?? asked) && { secrets: secrets ?? asked! }),
@@ -143,7 +146,10 @@ async function startParts(
   atEnd(() => endpoint.close());
 }
 
-/** Where the control plane is away, requests are refused until it is there. */
+/**
+ * Fetches the accepted access keys from the control plane. If it is unavailable, the endpoint
+ * rejects requests until a fetch succeeds.
+ */
 async function keysAskedFor(
   region: RegionConfig,
   keys: KeyRing | undefined,
@@ -160,13 +166,13 @@ async function keysAskedFor(
   return asked;
 }
 
-async function endpoint(flags: EndpointFlags): Promise<void> {
+async function runEndpoint(flags: EndpointFlags): Promise<void> {
   letHeapGrow();
   const ended = asked();
   const log = logger('endpoint');
   const access = accessOf(flags, (message) => log.warn(message));
   const started = await startEndpointOf(flags, access, log);
-  // Whoever started it as a part of a region says so himself.
+  // If `triad dev` started this process, the parent prints the client settings instead.
   if (process.send === undefined) process.stdout.write(clientLine(flags, access));
   await ended;
   await started.close();
@@ -240,5 +246,5 @@ export const endpointCommand = buildCommand<EndpointFlags, [], CommandContext>({
       },
     },
   },
-  func: (flags: EndpointFlags) => until('endpoint', () => endpoint(flags)),
+  func: (flags: EndpointFlags) => until('endpoint', () => runEndpoint(flags)),
 });

@@ -1,4 +1,7 @@
-/** `triad gameday`. */
+/**
+ * `triad gameday` injects power failures into a local region under load, and then verifies its
+ * data.
+ */
 import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
 import { access, constants, mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -33,7 +36,7 @@ const main = fileURLToPath(new URL('../main.js', import.meta.url));
 const say = (line: string): void => void process.stderr.write(`triad gameday: ${line}\n`);
 
 async function played(flags: GamedayFlags, folder: string, signal: AbortSignal): Promise<Report> {
-  // Every process of a region loads this file: they are spared the rest.
+  // Imported lazily, because `triad --help` loads this file too.
   const { tableRules } = await import('../api/validItems.ts');
   const { gameday } = await import('../services/gameday/gameday.ts');
   const { checkGround } = await import('../services/gameday/ground.ts');
@@ -81,7 +84,7 @@ async function tell(report: Report, { json, html }: GamedayFlags): Promise<void>
   if (html === undefined) return;
   await writeFile(html, reportPage(report)).catch(({ message }: Error) => {
     say(`--html: ${message}`);
-    // Any other verdict weighs more.
+    // A failed verdict keeps its own exit code.
     if (report.verdict === 'passed') process.exitCode = 2;
   });
 }
@@ -94,9 +97,9 @@ async function play(flags: GamedayFlags): Promise<void> {
     });
   }
   const broken = new AbortController();
-  // Heard again and again: a second Ctrl-C must not end this before it has cleaned up.
+  // The listeners stay installed, so that a second Ctrl-C does not interrupt the cleanup.
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => broken.abort());
-  // Nor must a reader of its progress who has gone.
+  // Nor must a closed stderr pipe interrupt it.
   process.stderr.on('error', () => undefined);
   const folder = resolve(data ?? (await mkdtemp(join(tmpdir(), 'triad-gameday-'))));
   let isEvidence = false;
@@ -109,7 +112,7 @@ async function play(flags: GamedayFlags): Promise<void> {
     if (broken.signal.aborted) process.exitCode = 130;
     else if (error instanceof Stuck) {
       say(error.message);
-      // Exit code 1 would say that something was lost.
+      // Not exit code 1, which means that data was lost.
       process.exitCode = 3;
     } else throw error;
   } finally {

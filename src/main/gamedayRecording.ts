@@ -1,4 +1,7 @@
-/** What `triad gameday --record` adds: the files of a recording, and the two checkers that read them. */
+/**
+ * Implements `triad gameday --record`: creates the recording, and afterwards checks its client
+ * history and its traces.
+ */
 import { mkdirSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';

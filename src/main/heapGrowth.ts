@@ -1,29 +1,32 @@
 /**
- * How far the heap of a node or an endpoint grows between two full collections. They drop what they
- * wrote or answered a few seconds ago, all the time; V8 would look through the whole heap for it every
- * few seconds, and its threads would take the cores from whoever answers requests meanwhile.
+ * Tunes how far V8 lets the heap of a node or an endpoint grow between full garbage collections.
+ * These processes constantly discard data that is a few seconds old. By default V8 would scan the
+ * whole heap for it every few seconds, and its threads would take CPU from request handling.
  */
 import { PerformanceObserver, constants } from 'node:perf_hooks';
 import type { PerformanceEntry } from 'node:perf_hooks';
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 
-/** May come on top of what the last full collection left. */
+/** How much the heap may grow beyond what survived the last full collection. */
 const grownBytes = 256 << 20;
-/** A smaller heap counts as one of so much: it may hold more by the next collection, whose share this is. */
+/**
+ * A smaller heap is treated as having this size. The percentage applies to what survives the next
+ * collection, which may be much more.
+ */
 const leastBytes = 32 << 20;
 
 const isFull = (entry: PerformanceEntry): boolean =>
   'detail' in entry &&
   (entry.detail as { kind: number }).kind === constants.NODE_PERFORMANCE_GC_MAJOR;
 
-/** V8 takes a share of what lives, not a size. */
+/** V8's flag is a percentage of the live heap, not a size, so it must be recomputed. */
 function grow(): void {
   const used = Math.max(getHeapStatistics().used_heap_size, leastBytes);
   const percent = Math.max(100, Math.round((100 * grownBytes) / used));
   setFlagsFromString(`--heap-growing-percent=${percent}`);
 }
 
-/** To be called before the heap has anything large. */
+/** Call this at startup, while the heap is still small. */
 export function letHeapGrow(): void {
   grow();
   new PerformanceObserver((list) => {

@@ -1,4 +1,4 @@
-/** `triad insights`: the keys that clients ask for most, and are throttled for most. */
+/** `triad insights` shows the most accessed and the most throttled keys. */
 import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
 import type { Ranking, Rule } from '../api/insights/contributors.ts';
@@ -20,7 +20,9 @@ const titles: Readonly<Record<Rule, string>> = {
 const rowsMax = 10;
 const countWidth = 10;
 
-/** Clients choose their keys, and a terminal would obey these. */
+/**
+ * Replaces control characters, because keys come from clients and a terminal would interpret them.
+ */
 const harmless = (key: string): string => key.replace(/[\p{Cc}\p{Cf}]/gu, '\ufffd');
 
 function rankingText({ table, index, rule, top }: Ranking): string {
@@ -40,7 +42,7 @@ async function rankingsOf(flags: RegionFlags): Promise<readonly Ranking[]> {
   const groups = region.groups.length;
   const client = connect(region.nodes, groups, { region: region.region, wire: securedWire(keys) });
   try {
-    // The other processes of a region are spared what items need.
+    // Imported lazily, so that other commands do not load the code that handles items.
     const { readRankings } = await import('../api/insights/reports.ts');
     return await readRankings(new ItemClient(client, groups), wallMs());
   } finally {

@@ -1,4 +1,7 @@
-/** `triad keys`: by what the processes of a region, and its clients, prove who they are. */
+/**
+ * `triad keys` creates and renews the certificates with which a region's processes and clients
+ * authenticate.
+ */
 import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
 import { existsSync } from 'node:fs';
@@ -31,9 +34,10 @@ const nextOf: Record<Step, string> = {
 async function keys({ config, changeAuthority }: KeysFlags): Promise<void> {
   const region = await readRegion(config);
   const folder = keysFolder(config);
-  // It takes a tenth of a second to load, and no other command needs it.
+  // Imported lazily, because it takes 100 ms to load and no other command needs it.
   const { makeKeys, noAuthority } = await import('../services/region/authority.ts');
-  // No process would start beside an empty folder of keys.
+  // Fail before creating the folder, because an empty key folder prevents every process from
+  // starting.
   if (changeAuthority && !existsSync(folder)) throw noAuthority();
   const disk = await realDisk(folder);
   const made = await makeKeys({ region, disk, changeAuthority, nowMs: wallMs() });

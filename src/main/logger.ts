@@ -1,4 +1,6 @@
-/** What all processes log by: JSON lines on stderr, of the level that TRIAD_LOG says. */
+/**
+ * Creates the logger that every process uses: JSON lines on stderr, at the level set by TRIAD_LOG.
+ */
 import pino from 'pino';
 import type { Logger } from 'pino';
 import { BadConfig } from '../services/region/regionConfig.ts';

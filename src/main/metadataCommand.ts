@@ -1,4 +1,7 @@
-/** `triad metadata`: an instance of the service that knows who has which places of which tables. */
+/**
+ * `triad metadata` runs an instance of the metadata service, which maps key hash ranges to groups
+ * and nodes.
+ */
 import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
 import { startMetadata } from '../services/metadata/metadataProcess.ts';

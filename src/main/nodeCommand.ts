@@ -20,10 +20,10 @@ interface NodeFlags {
   readonly held: boolean;
 }
 
-async function node({ config, node: id, fresh, record, held }: NodeFlags): Promise<void> {
+async function runNode({ config, node: id, fresh, record, held }: NodeFlags): Promise<void> {
   letHeapGrow();
   const ended = asked();
-  // The item store makes its files for all to read.
+  // Without this, the item store would create world-readable files.
   process.umask(ownerOnly);
   const region = await readRegion(config);
   const folder = dirname(config);
@@ -92,5 +92,5 @@ export const nodeCommand = buildCommand<NodeFlags, [], CommandContext>({
       held: { kind: 'boolean', brief: heldBrief, default: false },
     },
   },
-  func: (flags: NodeFlags) => until('node', () => node(flags)),
+  func: (flags: NodeFlags) => until('node', () => runNode(flags)),
 });

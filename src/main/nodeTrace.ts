@@ -1,6 +1,8 @@
 /**
- * Who sees the steps of a node: a recorder under `--record`, under `--held` a thread that holds some of them
- * to the spec. What must hold: what either of them comes to does not end the node.
+ * Sets up the observers of a node's protocol steps: a recorder for `--record`, and for `--held` a
+ * thread that checks a sample of the steps against the spec.
+ *
+ * Invariant: Neither a spec violation nor a failure of an observer stops the node.
  */
 import { resolve } from 'node:path';
 import { change, createRecorder } from 'bisim/recorder';
@@ -12,8 +14,9 @@ import type { logger } from './logger.ts';
 interface NodeTraceOptions {
   readonly node: string;
   readonly log: ReturnType<typeof logger>;
-  /** The file of a recording. */
+  /** The file to record to. */
   readonly record?: string;
+  /** Whether to check steps against the spec. */
   readonly held: boolean;
 }
 
@@ -22,7 +25,7 @@ interface NodeTrace {
   close(): Promise<void>;
 }
 
-/** What the node does, as a trace that `bisim validate` understands. */
+/** Records the node's steps as a trace that `bisim validate` can read. */
 function recorded({ node, log }: NodeTraceOptions, file: string): RegionTrace {
   const onError = (error: Error): void =>
     log.error({ err: error }, 'recording stopped after an error');
@@ -33,7 +36,7 @@ function recorded({ node, log }: NodeTraceOptions, file: string): RegionTrace {
 export async function nodeTrace(o: NodeTraceOptions): Promise<NodeTrace> {
   const recording = o.record === undefined ? undefined : recorded(o, o.record);
   if (!o.held) return { ...(recording && { trace: recording }), close: async () => undefined };
-  // It loads the toolkit, which a node does without else.
+  // Imported lazily, because it loads the toolkit, which a node does not otherwise need.
   const { watchReplicas } = await import('../recorded/watchReplicas.ts');
   const watched = watchReplicas({
     refused: (why) => o.log.error({ why }, 'a step violates the spec'),

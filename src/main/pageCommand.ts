@@ -1,4 +1,7 @@
-/** `triad page`: the operators' page of a region with keys, for a browser that has none. */
+/**
+ * `triad page` proxies the dashboard of an mTLS-protected region to a browser that has no
+ * certificate.
+ */
 import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
 import { operatorsPage } from '../services/control/page/operatorsPage.ts';

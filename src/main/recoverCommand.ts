@@ -1,4 +1,7 @@
-/** `triad recover`: groups that have lost members for good, and cannot go on by themselves. */
+/**
+ * `triad recover` forces the recovery of groups that have permanently lost members and cannot make
+ * progress.
+ */
 import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
 import { lostGroups, notAllKnown } from '../services/control/lostGroups.ts';
@@ -68,7 +71,7 @@ function waitingText(waiting: readonly LostMembers[]): string[] {
   ];
 }
 
-/** What the command would do, and what is lost by it. */
+/** Describes what the recovery would do, and what it would lose. */
 function foundText({ plans, waiting }: ToRecover, lost: readonly string[]): string {
   return [
     ...plansText(plans),
@@ -84,7 +87,7 @@ function doneText(done: readonly Recovered[], failed: readonly Stuck[]): string 
   return [`${count} groups recovered.`, ...listed(failed, stuckText)].join('\n');
 }
 
-/** Of all groups, or of the one that is named. */
+/** Returns the groups that have no replica left. If `only` is given, considers only that group. */
 async function withoutCopy(
   config: RegionConfig,
   only: number | undefined,
@@ -125,7 +128,8 @@ async function recoverRegion(flags: RecoverFlags): Promise<void> {
     ...(await recover(region, plans, realWorld(keys))),
     ...(await proceedWithout(region, waiting, realWorld(keys))),
   ];
-  // Last: the records that tell of these may have been recovered just now.
+  // Look for lost groups last, because the table records that list them may have just been
+  // recovered.
   const isHeld = region.groups.some(({ number }) => number === flags.group);
   const stuck = [...found.stuck, ...(isHeld ? [] : await withoutCopy(config, flags.group, keys))];
   const failed = [...stuck, ...recovered.flatMap(({ group, why }) => (why ? { group, why } : []))];

@@ -1,4 +1,4 @@
-/** How `triad endpoint` and `triad dev` are told of the regions that share global tables. */
+/** The flags that configure the regions of global tables, for `triad endpoint` and `triad dev`. */
 import { resolve } from 'node:path';
 import type { HttpRegions } from '../services/global/httpRegions.ts';
 import { regionsFile } from '../services/global/regionsFile.ts';
@@ -33,7 +33,10 @@ export const regionsFlags = {
 
 const withoutFile = '--region requires --regions, the file that lists all regions.';
 
-/** `configured`: what the region's config calls it. Undefined: there are no others. Throws `BadConfig`. */
+/**
+ * Creates the client for the other regions, or returns undefined without `--regions`. `configured`
+ * is this region's name in its own config. Throws `BadConfig`.
+ */
 export async function otherRegions(
   { regions, region }: RegionsFlags,
   configured: string,
@@ -47,7 +50,10 @@ export async function otherRegions(
   return new HttpRegions({ own, config, nowMs: wallMs });
 }
 
-/** For the endpoint of `triad dev`: what is wrong with them is told before any process starts. */
+/**
+ * Validates the flags for the endpoint of `triad dev`, so that errors are reported before any
+ * process starts.
+ */
 export function devRegions({
   regions,
   region,

@@ -1,4 +1,4 @@
-/** `triad scrub`. */
+/** `triad scrub` compares the replicas of each group with each other and with the archive. */
 import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
 import { lostGroups, notAllKnown } from '../services/control/lostGroups.ts';
@@ -19,7 +19,10 @@ interface ScrubFlags extends RegionFlags {
 
 const progressMs = 2_000;
 
-/** Also those of tables of which no copy answers, unless `only` is none of them. */
+/**
+ * Adds the tables' groups to the config, including those of which no replica responds. The search
+ * for those is skipped if `only` names a group that is already listed.
+ */
 async function withAllGroups(
   config: RegionConfig,
   only: number | undefined,

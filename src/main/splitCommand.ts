@@ -1,4 +1,4 @@
-/** `triad split`: a group of a table leaves a part of its items to a new one. */
+/** `triad split` hands part of a partition's key range over to a new group. */
 import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
 import { splitTable } from '../services/control/splitTable.ts';

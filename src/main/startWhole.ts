@@ -1,12 +1,17 @@
 /**
- * Starts what has several parts. What must hold: where one cannot start, those before it end, since any of them
- * would keep the process from ending.
+ * Starts a service that consists of several components.
+ *
+ * Invariant: If a component fails to start, those already started are closed, because any of them
+ * would keep the process alive.
  */
 
-/** Is told how to end a part, as soon as that has begun. */
+/** Registers a cleanup callback. Call it as soon as the component has started. */
 export type AtEnd = (end: () => unknown) => void;
 
-/** The parts end in the reverse order, all of them even if one fails to. */
+/**
+ * Runs `start`, and returns a handle that runs the cleanup callbacks in reverse order, even if some
+ * fail.
+ */
 export async function startWhole(
   start: (atEnd: AtEnd) => Promise<void>,
 ): Promise<{ readonly close: () => Promise<void> }> {
@@ -21,7 +26,7 @@ export async function startWhole(
   try {
     await start((end) => ends.push(end));
   } catch (error) {
-    // Why it did not start is what the user needs to hear.
+    // Report the startup error rather than an error from the cleanup.
     await close().catch(() => undefined);
     throw error;
   }

@@ -1,4 +1,4 @@
-/** `triad status`. */
+/** `triad status` shows the state of a region's nodes, groups and busiest tables. */
 import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
 import { consumptionPage } from '../services/admission/consumption.ts';
@@ -14,7 +14,8 @@ async function status(flags: RegionFlags): Promise<void> {
   const { address, keys } = await whereOf(flags);
   const [page, consumption] = (await Promise.all([
     controlPage(address, '/status', keys),
-    // The names of tables stand in a group: the rest is wanted most where that has no leader.
+    // Consumption is optional. It needs the table names, which are stored in a group, and the rest
+    // of the status matters most when that group has no leader.
     controlPage(address, consumptionPage, keys).catch(() => undefined),
   ])) as [RegionStatus, ConsumersPage | undefined];
   const text = (): string => statusText(page) + (consumption ? busiestText(consumption) : '');

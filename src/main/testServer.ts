@@ -42,7 +42,7 @@ export interface TestServer {
 const isWhole = (value: number): boolean => Number.isSafeInteger(value) && value >= 0;
 
 function check({ host = loopback, port = 0, stale = 0, allowRemote }: TestServerOptions): void {
-  // Node would take a string for the path of a socket file.
+  // Node would treat a string as the path of a socket file.
   if (!isWhole(port) || port > portMax)
     throw new BadConfig(`port must be a whole number from 0 to ${portMax}, not ${inspect(port)}.`);
   if (!isWhole(stale))

@@ -1,4 +1,4 @@
-/** `triad top`. */
+/** `triad top` shows live capacity consumption by table and partition. */
 import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
 import { consumptionPage } from '../services/admission/consumption.ts';
@@ -10,7 +10,7 @@ import type { RegionFlags } from './whereRegion.ts';
 
 const everyMs = 1_000;
 const usualRows = 24;
-/** To the upper left, and nothing below. */
+/** Moves the cursor to the top left corner, and clears the screen. */
 const clear = '\u001b[H\u001b[J';
 
 async function top(flags: RegionFlags): Promise<void> {

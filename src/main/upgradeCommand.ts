@@ -1,4 +1,7 @@
-/** `triad upgrade --check`. */
+/**
+ * `triad upgrade --check` reports whether a rolling upgrade or rollback is safe, and what to
+ * restart next.
+ */
 import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
 import { endpointAt } from '../services/deployment/endpointAddress.ts';
@@ -19,7 +22,7 @@ interface UpgradeFlags extends RegionFlags {
   readonly endpoint?: readonly EndpointAddress[];
 }
 
-async function check(flags: UpgradeFlags): Promise<void> {
+async function checkUpgrade(flags: UpgradeFlags): Promise<void> {
   const { to, next, json, endpoint: endpoints = [] } = flags;
   if (!flags.check)
     throw new BadConfig(
@@ -77,5 +80,5 @@ export const upgradeCommand = buildCommand<UpgradeFlags, [], CommandContext>({
       },
     },
   },
-  func: (flags: UpgradeFlags) => until('upgrade', () => check(flags)),
+  func: (flags: UpgradeFlags) => until('upgrade', () => checkUpgrade(flags)),
 });

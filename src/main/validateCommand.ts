@@ -1,4 +1,4 @@
-/** `triad validate`. */
+/** `triad validate` checks a region's recorded traces against the TLA+ spec. */
 import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
 import { BadConfig } from '../services/region/regionConfig.ts';

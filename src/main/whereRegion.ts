@@ -1,4 +1,4 @@
-/** How commands find the control plane of a region that runs, and speak to it. */
+/** Lets commands locate the control plane of a running region, and query it. */
 import { existsSync } from 'node:fs';
 import { controlPort, regionFile } from '../services/local/devLayout.ts';
 import { fetchPage, isPlain } from '../services/region/fetchPage.ts';
@@ -22,11 +22,11 @@ const speaksPlainly =
   'uses plain HTTP: the control plane has no certificates, or was started with `"keys": ' +
   '"offered"`. Pass its address with --control and omit --keys.';
 
-/** A page of the control plane. */
+/** Fetches a path from the control plane's HTTP server. */
 export function controlPage(address: Address, path: string, keys?: KeyRing): Promise<unknown> {
   return fetchPage(address, path, { keys }).catch((error: unknown) => {
     const where = `${address.host}:${address.port}`;
-    // Not tried again without: who gives keys wants to know whom he hears.
+    // Do not retry over plain HTTP: a user who passes certificates expects an authenticated server.
     if (isPlain(error as Error)) throw new Error(`${where} ${speaksPlainly}`, { cause: error });
     const next = 'Start one with triad dev or triad control, or pass its address with --control.';
     const why = (error as Error).message;
@@ -34,7 +34,7 @@ export function controlPage(address: Address, path: string, keys?: KeyRing): Pro
   });
 }
 
-/** Where the control plane of a region is, and by what it is spoken to. */
+/** Resolves the flags to the control plane's address and the certificates to connect with. */
 export async function whereOf({
   data: named,
   control: at,
@@ -49,7 +49,7 @@ export async function whereOf({
   return { region, folder: data, address: region.control, keys: own };
 }
 
-/** Whoever names no region means the one that he stands in or beside, or that his shell names. */
+/** Without flags, the region is the one in $TRIAD_DATA, the current directory or ./region. */
 function folderAtHand(): string | undefined {
   const named = process.env['TRIAD_DATA'];
   if (named !== undefined && named !== '') return named;
