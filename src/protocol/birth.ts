@@ -1,22 +1,28 @@
 /**
- * How the child of a split begins with a leader, so that nobody waits for an election; spec:
- * specs/split/Birth.tla. What must hold: one process at most ever leads under the ballot that all begin with.
+ * Starts the child group of a split with a leader already in place, so that clients do not wait for
+ * an election. Spec: specs/split/Birth.tla.
+ *
+ * Invariant: At most one process ever leads under the child's initial ballot.
  */
 import type { Opening, State } from './membership/state.ts';
 import type { Ballot, ReplicaId } from './replication/ballot.ts';
 
-/** What a member writes down when it forks the child. */
+/** The state that a member persists when it forks the child group. */
 export interface ForkedFacts {
   readonly replica: ReplicaId;
   readonly promised: Ballot;
   readonly logBallot: Ballot;
-  /** Its log begins after this slot, and it has the items until then. */
+  /** The child's log starts after this slot. Its items include all writes up to it. */
   readonly base: number;
+  /** The last slot that is durably known to be chosen. */
   readonly kept: number;
   readonly configuration: Opening;
 }
 
-/** Of a member of a group that splits from another one at a slot. The first of the members leads. */
+/**
+ * Returns the initial state of a member of a group that splits off at `slot`. The first member
+ * leads.
+ */
 export function begin(
   replica: ReplicaId,
   members: readonly ReplicaId[],
@@ -28,18 +34,21 @@ export function begin(
 }
 
 /**
- * Whether a member does nothing before its facts are durable. A leader's writes go out before it has kept them:
- * after a crash that took back that it had begun it would lead again, and give their slots to others.
+ * Whether a member must wait until its initial state is durable. The leader must, because it sends
+ * entries before persisting them. If a crash undid its fork, it would lead again under the same
+ * ballot, and propose different entries for the same slots.
  */
 export function waitsForDisk({ replica, promised }: ForkedFacts): boolean {
   return promised.replica === replica;
 }
 
 /**
- * What a replica runs as that was started from its image. `isNew`: this process has forked it. Then the members
- * begin as if the first of them had been elected, and all had joined it before anybody wrote. That one has granted
- * no lease. Another one may have: a process before this one, which ended before it was durable that the group had
- * begun.
+ * Makes the designated leader of a new child lead, as if it had been elected and all members had
+ * joined it before the first write. `isNew` means that this process forked the child; any other
+ * replica keeps the state that it recovered.
+ *
+ * The leader has granted no lease, so its grants are cleared. A follower's are not: an earlier
+ * process may have granted a lease, and then crashed before its fork was durable.
  */
 export function lead(state: State, { isNew }: { readonly isNew: boolean }): State {
   const { promised: ballot, log, group } = state;
@@ -50,6 +59,6 @@ export function lead(state: State, { isNew }: { readonly isNew: boolean }): Stat
 }
 
 export const invariants = {
-  /** Of all that was sent for the first slot under the ballot that all begin with. */
+  /** `proposed` holds every value that was sent for the first slot under the initial ballot. */
   OneValueInv: (proposed: ReadonlySet<string>): boolean => proposed.size <= 1,
 };

@@ -1,30 +1,33 @@
 /**
- * Which formats a node may write, and which programs may start on its folder; spec:
- * specs/deployment/Deployment.tla. What must hold: a format is written only after every node has pinned it.
- * Whoever takes a step keeps `pinned` and `inUse` on the disk before he tells of them, or writes by them.
+ * Decides which data formats a node may write during a rolling upgrade, and which program versions
+ * may start on its data. Spec: specs/deployment/Deployment.tla.
+ *
+ * Invariant: A format is written only after every node has pinned it. The caller must persist
+ * `pinned` and `inUse` before it announces them or relies on them to write.
  */
 
-/** What a node's folder keeps. */
+/** The state that a node persists in its data folder. */
 export interface Kept {
-  /** No program that reads less starts here. */
+  /** A program that cannot read this format refuses to start on this node. */
   readonly pinned: number;
-  /** All nodes have pinned it. */
+  /** The newest format that all nodes are known to have pinned. */
   readonly inUse: number;
 }
 
+/** What a node announces to the others about its formats. */
 export interface Told extends Kept {
-  /** The newest format of its program. */
+  /** The newest format that the node's program can read. */
   readonly reads: number;
 }
 
 export interface State extends Told {
-  /** Of every other node. */
+  /** The latest announcement from each other node. */
   readonly heard: Readonly<Record<string, Pick<Told, 'reads' | 'pinned'>>>;
 }
 
 export const init: Kept = { pinned: 0, inUse: 0 };
 
-/** Whether a node may be stopped. `othersUp`: of each other one, whether it does its part. */
+/** Whether a node may be stopped. `othersUp` says for each other node whether it is healthy. */
 export const stop = (othersUp: readonly boolean[]): boolean => othersUp.every((isUp) => isUp);
 
 export function start(

@@ -1,19 +1,23 @@
 /**
- * How a group goes on whose members may have forgotten the end of their logs; spec:
- * specs/repair/Doubt.tla. These are the rules that come before those of replication: which ballots a
- * member in doubt stands for and promises, which promises a candidate may count, and what ends a doubt.
- * A member that is not in doubt is held back by none of them.
+ * Election rules for a group whose members may have lost the tail of their logs. Such a member is
+ * "in doubt": it may have forgotten promises and accepted entries. Spec: specs/repair/Doubt.tla.
+ *
+ * These rules apply before those of replication. They decide which ballots a member in doubt may
+ * campaign for or promise, which promises a candidate may count, and when the doubt ends. They
+ * never block a member that is not in doubt.
  */
 import { compareBallots, sameBallot } from './replication/ballot.ts';
 import type { Ballot } from './replication/ballot.ts';
 import { isQuorum } from './replication/operators.ts';
 
-/** What one member knows of its own doubt; a process that begins knows nothing of it. */
+/** One member's state. It is held only in memory, so a restarted process collects it again. */
 export interface State {
   readonly doubt: boolean;
-  /** What other members had promised when they told so, all since the doubt began. */
+  /**
+   * The ballot that each other member reported having promised, after this member's doubt began.
+   */
   readonly told: Readonly<Record<string, Ballot>>;
-  /** What it promised in this doubt. */
+  /** The ballots that this member has promised while in doubt. */
   readonly joining: readonly Ballot[];
 }
 
@@ -26,7 +30,9 @@ export const init = (doubt: boolean): State => ({ doubt, told: {}, joining: [] }
 
 const step = (state: State): Step => ({ state, outputs: [] });
 
-/** Who asks for promises of the ballot began it after this doubt, as far as is known. */
+/**
+ * Whether the candidate `by` is known to have started this ballot after this member's doubt began.
+ */
 export function isNew({ told }: State, ballot: Ballot, by: string): boolean {
   const before = told[by];
   return before !== undefined && compareBallots(before, ballot) < 0;
@@ -37,7 +43,7 @@ function vow(state: State, ballot: Ballot): Step {
   return step({ ...state, joining: [...state.joining, ballot] });
 }
 
-/** One in doubt takes a ballot that is greater than all that the fellows have promised. */
+/** Campaigns for a ballot. A member in doubt must choose one above every other member's promise. */
 export function stand(
   state: State,
   { ballot, fellows }: { readonly ballot: Ballot; readonly fellows: readonly string[] },
@@ -46,7 +52,7 @@ export function stand(
   return vow(state, ballot);
 }
 
-/** Promises a ballot that another member stands for. */
+/** Promises a ballot to the candidate `by`. */
 export function answer(
   state: State,
   { ballot, by }: { readonly ballot: Ballot; readonly by: string },
@@ -56,8 +62,9 @@ export function answer(
 }
 
 /**
- * Whether a candidate that heard these members may lead: a majority that is not in doubt, itself
- * included, or all that are not lost for good.
+ * Lets a candidate lead, given the promises in `heard`. It needs either a majority that is not in
+ * doubt, including itself, or every member that is not permanently lost. `sure` is false for a
+ * promise that was made in doubt.
  */
 export function lead(
   state: State,
@@ -74,13 +81,16 @@ export function lead(
   return isQuorum(heard.length, members.length) ? step(state) : undefined;
 }
 
-/** Takes over the log of a ballot: one in doubt only if it promised that since. */
+/**
+ * Adopts the log of a ballot, which ends the doubt. A member in doubt must have promised that
+ * ballot while in doubt.
+ */
 export function join(state: State, { ballot }: { readonly ballot: Ballot }): Step | undefined {
   if (state.doubt && !state.joining.some((one) => sameBallot(one, ballot))) return undefined;
   return step(state.doubt ? init(false) : state);
 }
 
-/** Another member says what it has promised by now; what it said first is enough. */
+/** Records the ballot that another member has promised so far. Its first report is sufficient. */
 export function tell(
   state: State,
   { by, promised }: { readonly by: string; readonly promised: Ballot },
@@ -89,13 +99,16 @@ export function tell(
   return step({ ...state, told: { ...state.told, [by]: promised } });
 }
 
-/** An operator says that these members are lost for good: they are waited for no more, if most are left. */
+/**
+ * Whether an operator may declare these members permanently lost, so that the group stops waiting
+ * for them. A majority must remain.
+ */
 export function mayGiveUp(members: readonly string[], lost: readonly string[]): boolean {
   return isQuorum(members.filter((member) => !lost.includes(member)).length, members.length);
 }
 
 export const invariants = {
-  /** Nothing is kept of a doubt that is over. */
+  /** A member that is not in doubt retains no state from an earlier doubt. */
   DoubtInv: ({ doubt, told, joining }: State): boolean =>
     doubt || (Object.keys(told).length === 0 && joining.length === 0),
 };

@@ -1,8 +1,11 @@
 /**
- * When a follower may start an election; spec: specs/detection/FailureDetector.tla. A leader sends
- * heartbeats; a follower that hears none for the whole timeout asks its peers first. One peer that
- * hears the leader itself makes it wait; a quorum that does not, itself included, lets it elect. What
- * must hold over several replicas is the spec's; `invariants` has what one record shows.
+ * Decides when a follower may start an election. Spec: specs/detection/FailureDetector.tla.
+ *
+ * The leader sends heartbeats. A follower that receives none for a whole timeout first asks its
+ * peers. If any peer still hears the leader directly, the follower keeps waiting. If a quorum,
+ * including the follower, does not, it starts an election.
+ *
+ * `invariants` covers a single replica; the spec states the invariants that span several.
  */
 
 export interface LeaderState {
@@ -12,14 +15,19 @@ export interface LeaderState {
 }
 export interface Follower {
   readonly role: 'follower';
-  /** Time until it suspects the leader. */
+  /** Time until the follower suspects the leader. */
   readonly left: number;
-  /** The same, had no peer been believed; 0: it does not hear the leader itself. */
+  /**
+   * Like `left`, but reset only by heartbeats, not by peers' answers. 0 means that the follower
+   * does not hear the leader directly.
+   */
   readonly heard: number;
   readonly phase: 'following' | 'asking' | 'electing';
-  /** Number of the question asked last. */
+  /** The sequence number of the latest question. */
   readonly question: number;
-  /** Peers that, asked by this question, do not hear the leader either. */
+  /**
+   * The peers that answered the latest question by saying that they do not hear the leader either.
+   */
   readonly silent: readonly string[];
 }
 export interface Setup {
@@ -51,9 +59,9 @@ export interface HeartbeatMessage {
 export type Message = HeartbeatMessage | QuestionMessage | AnswerMessage;
 export type Output =
   | { readonly kind: 'send'; readonly message: Message }
-  /** The leader is to renew its lease: Replication's Renew. */
+  /** The leader must renew its lease, with the Renew action of the Replication spec. */
   | { readonly kind: 'renew' }
-  /** This replica is to run for leader: Replication's Prepare. */
+  /** This replica must campaign, with the Prepare action of the Replication spec. */
   | { readonly kind: 'elect' };
 export interface Step<S> {
   readonly state: S;
@@ -62,7 +70,7 @@ export interface Step<S> {
 
 function assertTimes({ interval, timeout }: Setup): void {
   if (interval < 1 || interval >= timeout) {
-    throw new Error('failureDetector: a heartbeat comes more often than the timeout');
+    throw new Error('failureDetector: the heartbeat interval must be at least 1 and below the timeout');
   }
 }
 
@@ -78,13 +86,19 @@ export function init(role: 'leader' | 'follower', setup: Setup): LeaderState | F
 const peersOf = ({ members, leader, self }: Setup): readonly string[] =>
   members.filter((r) => r !== leader && r !== self);
 
-/** A heartbeat is due. It is a lease renewal, so `renew` in replication/lease.ts addresses it. */
+/**
+ * Sends a heartbeat if one is due. Heartbeats are lease renewals, so replication/lease.ts builds
+ * the messages.
+ */
 export function sendHeartbeat(state: LeaderState, setup: Setup): Step<LeaderState> | undefined {
   if (state.due > 0) return undefined;
   return { state: { ...state, due: setup.interval }, outputs: [{ kind: 'renew' }] };
 }
 
-/** The leader is there, as it says itself or as a peer does: nothing to ask any more. */
+/**
+ * Restarts the timeout and abandons any open question, because a heartbeat or a peer shows that the
+ * leader is alive.
+ */
 const waiting = (state: Follower, { timeout }: Setup): Follower => ({
   ...state,
   left: timeout,
@@ -92,13 +106,13 @@ const waiting = (state: Follower, { timeout }: Setup): Follower => ({
   silent: [],
 });
 
-/** A follower hears the leader. */
+/** A follower receives a heartbeat from the leader. */
 export function receiveHeartbeat(state: Follower, setup: Setup): Step<Follower> | undefined {
   if (state.phase === 'electing') return undefined;
   return { state: { ...waiting(state, setup), heard: setup.timeout }, outputs: [] };
 }
 
-/** A follower that has heard of the leader from nobody for the whole timeout asks its peers. */
+/** A follower asks its peers after a whole timeout without a heartbeat or a peer's confirmation. */
 export function ask(state: Follower, setup: Setup): Step<Follower> | undefined {
   const { phase, left, question } = state;
   if (phase === 'electing' || left > 0) return undefined;
@@ -115,8 +129,8 @@ export function ask(state: Follower, setup: Setup): Step<Follower> | undefined {
 }
 
 /**
- * A peer says whether it hears the leader itself. Hearsay is not hearing: two that asked one another
- * in turn would wait for a dead leader for ever.
+ * A peer answers whether it hears the leader directly. Second-hand reports do not count, or two
+ * followers could keep reassuring each other about a dead leader forever.
  */
 export function answer(
   state: Follower,
@@ -130,7 +144,10 @@ export function answer(
   };
 }
 
-/** A peer hears the leader: wait on; it does not: one more that is silent. */
+/**
+ * If the peer hears the leader, the follower waits for another timeout. Otherwise the peer counts
+ * towards the quorum.
+ */
 export function receiveAnswer(
   state: Follower,
   { message }: { readonly message: AnswerMessage },
@@ -143,7 +160,7 @@ export function receiveAnswer(
   return { state: { ...state, silent }, outputs: [] };
 }
 
-/** A quorum does not hear the leader. */
+/** Starts an election once a quorum does not hear the leader. */
 export function elect(state: Follower, setup: Setup): Step<Follower> | undefined {
   if (state.phase !== 'asking') return undefined;
   if (2 * (state.silent.length + 1) <= setup.members.length) return undefined;
@@ -163,9 +180,9 @@ export function advance(
 }
 
 export const invariants = {
-  /** Who hears the leader does not suspect it. */
+  /** A follower that hears the leader does not suspect it. */
   HeardInv: ({ heard, left }: Follower): boolean => heard <= left,
-  /** Only who asks collects answers, and never its own. */
+  /** A follower holds answers only after asking, and never one from itself. */
   SilentInv: ({ phase, silent }: Follower, { self }: Setup): boolean =>
     (phase !== 'following' || silent.length === 0) && !silent.includes(self),
 };

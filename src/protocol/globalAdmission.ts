@@ -1,24 +1,30 @@
 /**
- * Global admission control of one table; spec: specs/admission/GlobalAdmission.tla. A server keeps
- * the table's bucket; routers spend tokens that it granted, ask for more when they run low, and
- * lose them when they expire. What must hold stands in `invariants`; the bound of a window is of
- * all routers together, and the spec's.
+ * Global admission control for one table. Spec: specs/admission/GlobalAdmission.tla.
+ *
+ * A server holds the table's token bucket. Routers spend the tokens that it grants, request more
+ * when they run low, and lose them when they expire. `invariants` covers a single server or router;
+ * the spec bounds what all routers together spend in a time window.
  *
  * The state is one record per server and one per router. Tokens and time are integers in the
- * caller's units. A router asks at most once in askInterval, and its requests carry a number, for
- * which the spec's messages have an age. Auxiliary fields: `role` tells the records apart, and
- * `number` is that of the router's last request.
+ * caller's units. A router sends at most one request per `askInterval`. Requests are identified by
+ * a sequence number here, and by their age in the spec. The fields `role` and `number` are not in
+ * the spec.
  */
 
 export interface Setup {
+  /** Tokens added to the table's bucket per unit of time. */
   readonly rate: number;
   readonly bucketCap: number;
+  /** The most tokens in one grant. */
   readonly chunk: number;
+  /** A router with fewer tokens than this requests more. */
   readonly lowWater: number;
+  /** How long granted tokens are valid, counted from the request. */
   readonly lifetime: number;
   readonly askInterval: number;
+  /** How many server restarts may start with a full bucket. */
   readonly restartBudget: number;
-  /** No less than every number that earlier runs of this router gave a request. */
+  /** At least the highest request number that any earlier run of this router used. */
   readonly lastNumber: number;
 }
 export interface Server {
@@ -29,9 +35,13 @@ export interface Server {
 export interface Router {
   readonly role: 'router';
   readonly tokens: number;
+  /** Time until the router's tokens expire. */
   readonly life: number;
+  /** Time until its latest request expires. */
   readonly asked: number;
+  /** That request has not been granted yet. */
   readonly waiting: boolean;
+  /** The sequence number of that request. */
   readonly number: number;
 }
 export interface RequestMessage {
@@ -62,15 +72,18 @@ const positive = (value: number): boolean => Number.isSafeInteger(value) && valu
 
 function assertLimits(setup: Setup): void {
   const { rate, bucketCap, chunk, lowWater, lifetime, askInterval, restartBudget } = setup;
-  assert(positive(rate) && positive(bucketCap), 'rate and bucketCap are positive integers');
-  assert(positive(lowWater) && positive(chunk), 'lowWater and chunk are positive integers');
-  assert(positive(lifetime) && positive(askInterval), 'times are positive integers');
-  assert(chunk >= lowWater, 'a whole chunk ends the need to ask');
-  assert(askInterval <= lifetime, 'a router may ask again when its request has expired');
-  assert(restartBudget >= 0, 'the budget of restarts is not negative');
+  assert(positive(rate) && positive(bucketCap), 'rate and bucketCap must be positive integers');
+  assert(positive(lowWater) && positive(chunk), 'lowWater and chunk must be positive integers');
+  assert(positive(lifetime) && positive(askInterval), 'times must be positive integers');
+  assert(chunk >= lowWater, 'chunk must be at least lowWater');
+  assert(askInterval <= lifetime, 'askInterval must not exceed lifetime');
+  assert(restartBudget >= 0, 'the restart budget must not be negative');
 }
 
-/** The first server of a table, or a router that has not asked yet; see `restart` for the next. */
+/**
+ * Creates a table's first server, or a router that has sent no request yet. Later servers use
+ * `restart`.
+ */
 export function init(role: 'server', setup: Setup): Server;
 export function init(role: 'router', setup: Setup): Router;
 export function init(role: 'server' | 'router', setup: Setup): Server | Router {
@@ -85,7 +98,7 @@ const mayAsk = (state: Router, setup: Setup): boolean =>
   !state.waiting &&
   state.asked <= setup.lifetime - setup.askInterval;
 
-/** A router that runs low asks; what it will get lives `lifetime`, counted from here. */
+/** A router that runs low requests tokens. They will expire `lifetime` after this request. */
 export function ask(
   state: Router,
   { router }: { readonly router: string },
@@ -99,7 +112,9 @@ export function ask(
   };
 }
 
-/** The server grants a chunk, or what it has; with an empty bucket the request has to wait. */
+/**
+ * The server grants a chunk, or as much as it has left. If the bucket is empty, the request waits.
+ */
 export function grant(
   state: Server,
   { message }: { readonly message: RequestMessage },
@@ -115,8 +130,8 @@ export function grant(
 }
 
 /**
- * A router takes the grant it waits for, once. It replaces the rest of the one before, which is
- * less than lowWater, so that all tokens of a router expire together.
+ * A router accepts the grant for its outstanding request, once. The grant replaces its remaining
+ * tokens, which are fewer than `lowWater`, so that all of a router's tokens expire together.
  */
 export function receiveGrant(
   state: Router,
@@ -131,8 +146,8 @@ export function receiveGrant(
 }
 
 function assertCost(cost: number, setup: Setup): void {
-  assert(positive(cost), 'a cost is a positive integer');
-  assert(cost <= setup.lowWater, 'a router asks before it lacks the tokens of any one request');
+  assert(positive(cost), 'a cost must be a positive integer');
+  assert(cost <= setup.lowWater, 'a cost must not exceed lowWater');
 }
 
 /** A router admits a request that its tokens cover. */
@@ -150,7 +165,9 @@ export function spend(
   };
 }
 
-/** A router refuses a request that its tokens do not cover, but only once it has asked for more. */
+/**
+ * A router throttles a request that its tokens do not cover, but only after it has requested more.
+ */
 export function throttle(
   state: Router,
   { cost }: { readonly cost: number },
@@ -163,8 +180,9 @@ export function throttle(
 }
 
 /**
- * The next server of the table. It knows nothing of what was granted, so it starts full on the
- * budget and empty beyond it; `restartsLeft` comes from whoever starts the servers.
+ * Creates a replacement server, which does not know what was granted before. Its bucket starts full
+ * while the restart budget lasts, and empty after that. The process that starts servers supplies
+ * `restartsLeft`.
  */
 export function restart(state: Pick<Server, 'restartsLeft'>, setup: Setup): Step<Server> {
   const { restartsLeft } = state;
@@ -192,7 +210,7 @@ function advanceRouter(state: Router, elapsed: number): Router {
   };
 }
 
-/** Time passes: the server's bucket fills, and a router's tokens and request grow old. */
+/** Time passes: the server's bucket refills, and a router's tokens and outstanding request age. */
 export function advance(
   state: Server,
   args: { readonly elapsed: number },
@@ -208,7 +226,7 @@ export function advance(
   { elapsed }: { readonly elapsed: number },
   setup: Setup,
 ): Step<Server> | Step<Router> {
-  assert(positive(elapsed), 'time moves forward');
+  assert(positive(elapsed), 'elapsed time must be a positive integer');
   return state.role === 'server'
     ? { state: advanceServer(state, elapsed, setup), outputs: [] }
     : { state: advanceRouter(state, elapsed), outputs: [] };
@@ -217,7 +235,7 @@ export function advance(
 const within = (value: number, high: number): boolean =>
   Number.isSafeInteger(value) && value >= 0 && value <= high;
 
-/** The spec's invariants that one record can show; true of every state reached by the above. */
+/** The spec's invariants that can be checked on one record. They hold in every reachable state. */
 export const invariants = {
   TypeOK: (state: Server | Router, setup: Setup): boolean =>
     state.role === 'server'

@@ -1,16 +1,18 @@
 /**
- * One item of a table that several regions write; spec: specs/global/GlobalTable.tla. What must hold: regions
- * that have been sent the same copies have the same one, in whatever order these came, and however often.
+ * Last-writer-wins replication of one item of a global table. Spec: specs/global/GlobalTable.tla.
+ *
+ * Invariant: Regions that have received the same versions of the item hold the same version,
+ * regardless of order and duplicates.
  */
 
 export interface Stamp {
   readonly time: number;
-  /** Where it was written. */
+  /** The region that made the write. */
   readonly region: string;
 }
 
 export interface Copy extends Stamp {
-  /** null: it was deleted, and its stamp keeps earlier writes out. */
+  /** null is a tombstone, whose timestamp prevents earlier writes from reviving the item. */
   readonly value: string | null;
 }
 
@@ -25,14 +27,17 @@ interface Written {
   readonly value: string | null;
 }
 
-/** Whoever keeps it leaves a mark for every other region, in the same entry of the log. */
+/**
+ * A local write. The caller must log it together with a mark (a pending replication) for every
+ * other region.
+ */
 export function write(own: Stamp, { region, now, value }: Written): Copy {
   return { time: Math.max(now, own.time + 1), region, value };
 }
 
 /**
- * In place of a write, where an item's time to live is over: it wins over `own`, and over nothing later. No
- * name of a region has a character before this one.
+ * Deletes an item whose time to live has expired. The tombstone wins over the expired version but
+ * over nothing later, because `!` sorts before every character of a region name.
  */
 export function expire({ time, region }: Stamp): Copy {
   return { time, region: `${region}!`, value: null };
@@ -40,11 +45,11 @@ export function expire({ time, region }: Stamp): Copy {
 
 export const merge = <C extends Copy>(own: C, sent: C): C => (isLater(sent, own) ? sent : own);
 
-/** Whether the mark for a region goes, now that it has answered to `sent`. */
+/** Whether the mark for a region can be removed, now that the region has acknowledged `sent`. */
 export const unmark = (own: Stamp, sent: Stamp): boolean => !isLater(own, sent);
 
 export const invariants = {
-  /** `copies`: of all regions, where no mark is left. */
+  /** `copies` holds every region's version at a time when no marks remain. */
   EqualInv: (copies: readonly Copy[]): boolean =>
     copies.every((a) => copies.every((b) => !isLater(a, b) && a.value === b.value)),
 };

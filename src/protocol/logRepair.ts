@@ -59,13 +59,15 @@ export function patch<Body>(
   };
 }
 
-/** The replica was given up: its records no longer count, damaged or not. */
+/** The replica has been abandoned, so its damaged records no longer need repair. */
 export function retire<Body>(state: State<Body>): Step<Body> {
   return { state: { ...state, damaged: new Map() }, outputs: [] };
 }
 
 export const invariants = {
-  /** The part that one member can check: a copy that is to be written has its record's checksum. */
+  /**
+   * The part that one member can check: a copy that will be written back has its record's checksum.
+   */
   ExactInv: ({ damaged, found }: State<unknown>): boolean =>
     [...found].every(([position, { sum }]) => damaged.get(position)?.includes(sum) !== false),
 };

@@ -1,14 +1,17 @@
 /**
- * Admission of requests by a storage node; spec: specs/admission/PartitionAdmission.tla. A request
- * is paid from the partition's allocated tokens, else from its burst tokens if the node, the
- * partition's ceiling and, for a write, every follower's node have tokens to spare. What must hold
- * stands in `invariants`; the windows and the nodes' debt are of several nodes, and the spec's.
+ * Admission control on a storage node. Spec: specs/admission/PartitionAdmission.tla.
  *
- * The state is one record per node. Tokens and time are integers in the caller's units; the
- * database counts thousandths of a unit and milliseconds, so that one unit a second is one token a
- * millisecond. The spec's `owed` is the difference of two running totals, `written` at the leader
- * and `charged` at the follower, so that charges may be lost, repeated or reordered.
- * Auxiliary fields: `reports` and `heard` number the reports, so that an old one is ignored.
+ * A request is paid for with the partition's allocated tokens. Failing that, it uses burst tokens,
+ * provided that the node, the partition's ceiling and, for a write, every follower's node have
+ * tokens to spare. `invariants` covers a single node; the spec bounds the load per time window and
+ * the nodes' debt.
+ *
+ * The state is one record per node. Tokens and time are integers in the caller's units. The
+ * database counts thousandths of a capacity unit and milliseconds, so one unit per second is one
+ * token per millisecond. The spec's `owed` is the difference between two running totals, `written`
+ * at the leader and `charged` at the follower, so Charge messages may be lost, duplicated or
+ * reordered. `reports` and `heard`, which are not in the spec, number the reports so that a stale
+ * one is ignored.
  */
 
 export type Kind = 'read' | 'write';
@@ -25,16 +28,19 @@ export interface PartitionLimits {
 export interface Led {
   readonly limits: PartitionLimits;
   readonly followers: readonly string[];
-  /** Grows with each change of leader: a new leader counts its writes from 0. */
+  /** Increases with each change of leader. A new leader counts its writes from 0. */
   readonly term: number;
 }
-/** What the control plane says of a node: its limits, and the partitions it leads. */
+/** A node's configuration from the control plane: its limits, and the partitions that it leads. */
 export interface Setup {
   readonly self: string;
   readonly nodeCap: Tokens;
   readonly nodeRate: Tokens;
+  /** The longest time that a node may go without refilling its buckets. */
   readonly lagMax: number;
-  /** Above every number that earlier runs of this node gave a report: say, when it started. */
+  /**
+   * Greater than any report number that an earlier run of this node used, such as its start time.
+   */
   readonly firstReport: number;
   readonly led: ByName<Led>;
 }
@@ -43,23 +49,36 @@ export interface Total {
   readonly total: number;
 }
 export interface State {
+  /** By partition: the tokens of its allocated share. */
   readonly allocated: ByName<Tokens>;
+  /** By partition: unused allocation, saved for bursts. */
   readonly burst: ByName<Tokens>;
+  /** By partition: the tokens left under its hard limit. */
   readonly ceiling: ByName<Tokens>;
+  /** The node's own bucket. A negative value is debt. */
   readonly node: Tokens;
+  /** Time since the last refill. */
   readonly unrefilled: number;
+  /** By partition and follower: the write tokens that the follower's node is believed to have. */
   readonly reported: ByName<ByName<number>>;
+  /** By partition that this node leads: the total cost of its writes in this term. */
   readonly written: ByName<Total>;
+  /** By partition that this node follows: the leader's total that has been charged here. */
   readonly charged: ByName<Total>;
+  /** The number of the last report that this node sent. */
   readonly reports: number;
+  /** By partition and follower: the number of the last report received. */
   readonly heard: ByName<ByName<number>>;
 }
-/** The running total of a leader's writes, on its way to a follower. */
+/** Sends a follower the running total of the leader's writes. */
 export interface ChargeMessage extends Total {
   readonly type: 'Charge';
   readonly partition: string;
 }
-/** The tokens of a follower's node, and the part of the leader's writes that they count. */
+/**
+ * Reports the write tokens left on a follower's node, and the leader's total that it has been
+ * charged for.
+ */
 export interface ReportMessage extends Total {
   readonly type: 'Report';
   readonly partition: string;
@@ -104,21 +123,22 @@ function mapOf<T>(names: readonly string[], f: (name: string) => T): ByName<T> {
 }
 
 function assertLimits({ led, lagMax }: Setup): void {
-  assert(lagMax >= 1, 'lagMax is at least one unit of time');
+  assert(lagMax >= 1, 'lagMax must be at least one unit of time');
   for (const { limits } of Object.values(led)) {
     for (const kind of kinds) {
       assert(
         limits.ceilingCap[kind] >= limits.allocatedCap[kind] &&
           limits.ceilingRate[kind] >= limits.allocatedRate[kind],
-        'a ceiling is not below what is allocated',
+        'a ceiling must not be below the allocation',
       );
     }
   }
 }
 
 /**
- * The record of a node that starts, or, with `previous`, of one whose partitions changed: those
- * it keeps leading in the same term keep their buckets, the others start with full ones.
+ * Creates the state of a node that starts or, with `previous`, of one whose partitions have
+ * changed. A partition that the node still leads in the same term keeps its buckets. The others
+ * start full.
  */
 export function init(setup: Setup, previous?: State): State {
   assertLimits(setup);
@@ -153,15 +173,17 @@ export function init(setup: Setup, previous?: State): State {
   };
 }
 
+/** Whether the buckets have been refilled up to the present. */
 const fresh = (state: State): boolean => state.unrefilled === 0;
 
+/** The followers that a request also loads: all of them for a write, and none for a read. */
 const reached = ({ partition, kind }: Request, setup: Setup): readonly string[] =>
   kind === 'write' ? of(setup.led, partition).followers : [];
 
 const coveredByShare = (state: State, { partition, kind, cost }: Request): boolean =>
   of(state.allocated, partition)[kind] >= cost;
 
-/** Every condition of a burst stands here, one a line, as in the spec. */
+/** Checks the conditions for bursting, one per line as in the spec. */
 function coveredByBurst(state: State, request: Request, setup: Setup): boolean {
   const { partition, kind, cost } = request;
   const followers = reached(request, setup);
@@ -174,13 +196,16 @@ function coveredByBurst(state: State, request: Request, setup: Setup): boolean {
   return true;
 }
 
-/** What every admission does: charge ceiling, node and followers, and tell these the new total. */
+/**
+ * The part common to all admissions: charges the ceiling and the node, and sends the followers the
+ * new total.
+ */
 function account(state: State, request: Request, setup: Setup): Step {
   const { partition, kind, cost } = request;
   const followers = reached(request, setup);
   const { term, total } = of(state.written, partition);
   const written: Total = { term, total: total + (followers.length > 0 ? cost : 0) };
-  assert(Number.isSafeInteger(written.total), 'a total of writes stays a safe integer');
+  assert(Number.isSafeInteger(written.total), 'the total of writes must be a safe integer');
   return {
     state: {
       ...state,
@@ -201,11 +226,11 @@ function account(state: State, request: Request, setup: Setup): Step {
 
 function assertCost({ cost, kind, partition }: Request, setup: Setup): void {
   const { allocatedCap } = of(setup.led, partition).limits;
-  assert(Number.isSafeInteger(cost) && cost >= 1, 'a cost is a positive integer');
-  assert(cost <= allocatedCap[kind], 'a cost is no more than the allocated bucket can hold');
+  assert(Number.isSafeInteger(cost) && cost >= 1, 'a cost must be a positive integer');
+  assert(cost <= allocatedCap[kind], 'a cost must not exceed allocatedCap');
 }
 
-/** The new reports of the followers that `request` reaches, the others unchanged. */
+/** Deducts the request's cost from the reported tokens of the followers that it reaches. */
 function deducted(state: State, request: Request, setup: Setup, floor: number): State['reported'] {
   const old = of(state.reported, request.partition);
   const followers = reached(request, setup);
@@ -213,7 +238,7 @@ function deducted(state: State, request: Request, setup: Setup, floor: number): 
   return { ...state.reported, [request.partition]: { ...old, ...left } };
 }
 
-/** Admits what the allocated tokens cover, whatever the node's bucket says. */
+/** Admits a request that the allocated tokens cover, regardless of the node's bucket. */
 export function admitAllocated(state: State, request: Request, setup: Setup): Step | undefined {
   assertCost(request, setup);
   if (!fresh(state)) return undefined;
@@ -231,7 +256,10 @@ export function admitAllocated(state: State, request: Request, setup: Setup): St
   return { ...step, outputs: [...step.outputs, { kind: 'reply', outcome: 'allocated' }] };
 }
 
-/** Admits what the allocated tokens do not cover, but burst tokens and all the nodes do. */
+/**
+ * Admits a request that the allocated tokens do not cover, if the burst tokens and all nodes
+ * involved do.
+ */
 export function admitBurst(state: State, request: Request, setup: Setup): Step | undefined {
   assertCost(request, setup);
   if (!fresh(state)) return undefined;
@@ -247,7 +275,7 @@ export function admitBurst(state: State, request: Request, setup: Setup): Step |
   return { ...step, outputs: [...step.outputs, { kind: 'reply', outcome: 'burst' }] };
 }
 
-/** Refuses what neither covers; nothing is charged. */
+/** Throttles a request that neither allocated nor burst tokens cover. Nothing is charged. */
 export function throttle(state: State, request: Request, setup: Setup): Step | undefined {
   assertCost(request, setup);
   if (!fresh(state)) return undefined;
@@ -274,7 +302,10 @@ export function charge(state: State, message: ChargeMessage): Step | undefined {
   };
 }
 
-/** A follower's report to the leader of a partition; the other half of the spec's Collect. */
+/**
+ * Builds a follower's report for the leader of a partition. This is the sending half of the spec's
+ * Collect.
+ */
 export function report(
   state: State,
   { partition, term }: { readonly partition: string; readonly term: number },
@@ -291,7 +322,9 @@ export function report(
   };
 }
 
-/** The leader takes a report, less its own writes that the report does not count. */
+/**
+ * The leader accepts a report, and subtracts its own writes that the report does not include yet.
+ */
 export function collect(state: State, message: ReportMessage): Step | undefined {
   const { partition, from, number, term, total, tokens } = message;
   const written = state.written[partition];
@@ -311,7 +344,10 @@ export function collect(state: State, message: ReportMessage): Step | undefined 
   };
 }
 
-/** Credits the time since the last refill; what the share cannot hold is kept for bursts. */
+/**
+ * Adds tokens for the time since the last refill. Overflow from the allocated bucket goes to the
+ * burst bucket.
+ */
 export function refill(state: State, setup: Setup): Step | undefined {
   const time = state.unrefilled;
   if (time <= 0) return undefined;
@@ -344,13 +380,13 @@ export function refill(state: State, setup: Setup): Step | undefined {
   };
 }
 
-/** Time passes; a node that has left its refill for lagMax refills before more passes. */
+/** Time passes. A node that has not refilled for `lagMax` must refill first. */
 export function advance(
   state: State,
   { elapsed }: { readonly elapsed: number },
   setup: Setup,
 ): Step | undefined {
-  assert(Number.isSafeInteger(elapsed) && elapsed >= 1, 'time moves forward');
+  assert(Number.isSafeInteger(elapsed) && elapsed >= 1, 'elapsed time must be a positive integer');
   if (state.unrefilled >= setup.lagMax) return undefined;
   return { state: { ...state, unrefilled: state.unrefilled + elapsed }, outputs: [] };
 }
@@ -367,7 +403,7 @@ const everyBucket = (
     kinds.every((kind) => holds(name, kind, of(setup.led, name).limits)),
   );
 
-/** The spec's invariants that one node can see; true of every state the functions above reach. */
+/** The spec's invariants that can be checked on one node. They hold in every reachable state. */
 export const invariants = {
   TypeOK: (state: State, setup: Setup): boolean =>
     everyBucket(

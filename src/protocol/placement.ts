@@ -1,34 +1,37 @@
 /**
- * How a table gets its replication groups, and how they go with it; spec: specs/placement/Placement.tla.
- * The table's record gives each group a number that was never used, and the disks of its members, before
- * anybody is asked to begin one; a disk bears each number once, or never. What must hold: nothing has to
- * be waited for that may come late, and nothing of a deleted table is ever served again.
+ * Creates and deletes the replication groups of a table. Spec: specs/placement/Placement.tla.
+ *
+ * Before any replica is started, the table's record assigns the group a number that has never been
+ * used, and its members' disks. A disk starts a replica for each number at most once.
+ *
+ * Invariants: No step has to wait for a message that may be delayed. A deleted table's data is
+ * never served again.
  */
 import { isQuorum } from './replication/operators.ts';
 
 interface Group {
   readonly number: number;
-  /** Where the part of the table begins that it holds. */
+  /** The first key hash of the group's partition. */
   readonly from: string;
   readonly phase: 'making' | 'made' | 'ending' | 'ended';
   readonly members: readonly string[];
 }
 
-/** A table as its record tells it. */
+/** The table's record. */
 export interface State {
   readonly table: 'making' | 'active' | 'deleting' | 'deleted';
-  /** Where its parts begin: each has one group that holds it. */
+  /** The first key hash of each partition. One group holds each partition. */
   readonly parts: readonly string[];
-  /** All that it ever had; their members never change here. */
+  /** Every group that the table has ever had. Later membership changes are not recorded here. */
   readonly groups: readonly Group[];
 }
 
-/** What a disk knows of groups, by the name that it got as it was formatted. */
+/** A disk's record of groups. The disk gets its ID when it is formatted. */
 export interface Disk {
   readonly id: string;
-  /** The numbers that it has borne, or dropped. */
+  /** The group numbers that this disk has ever started or dropped. */
   readonly known: ReadonlySet<number>;
-  /** Those of them that it holds a replica of. */
+  /** The subset of `known` of which the disk currently holds a replica. */
   readonly held: ReadonlySet<number>;
 }
 
@@ -47,7 +50,7 @@ const changed = (state: State, group: Group, phase: Group['phase']): State => ({
   groups: state.groups.map((each) => (each === group ? { ...group, phase } : each)),
 });
 
-/** A part that has no group gets one. `number`: one that nobody was ever given. */
+/** Assigns a group to a partition that has none. `number` must never have been used before. */
 export function reserve(state: State, { from, ...o }: Omit<Group, 'phase'>): State | undefined {
   const { table, groups } = state;
   const isOver = ({ phase }: Group): boolean => phase === 'ending' || phase === 'ended';
@@ -57,13 +60,19 @@ export function reserve(state: State, { from, ...o }: Omit<Group, 'phase'>): Sta
   return { ...state, groups: [...groups, { ...o, from, phase: 'making' }] };
 }
 
-/** A member does not come in time, or is thought not to: the part is to have another group. */
+/**
+ * Abandons a group because a member seems not to have started in time. The partition will get
+ * another group.
+ */
 export function giveUp(state: State, { number }: OfGroup): State | undefined {
   const group = inPhase(state, number, 'making');
   return group && changed(state, group, 'ending');
 }
 
-/** `standing`: the members that have begun. The table is there once all of its parts are. */
+/**
+ * Marks a group as created once a quorum has started; `standing` lists those members. The table
+ * becomes active when every partition has such a group.
+ */
 export function confirm(
   state: State,
   { number, standing }: OfGroup & { readonly standing: readonly string[] },
@@ -75,7 +84,10 @@ export function confirm(
   return state.parts.every((part) => made.has(part)) ? { ...after, table: 'active' } : after;
 }
 
-/** A member begins on a disk: what it answers is true for good. */
+/**
+ * Starts a member's replica on a disk. A disk does this at most once per number, so its answer is
+ * final.
+ */
 export function bear(
   disk: Disk,
   { number, members }: OfGroup & { readonly members: readonly string[] },
@@ -85,14 +97,17 @@ export function bear(
   return { ...disk, known, held: new Set([...disk.held, number]) };
 }
 
-/** Also where no replica has come yet: it will not. */
+/** Drops a replica. If it has not been started yet, this prevents it from ever starting. */
 export function drop(disk: Disk, { number }: OfGroup): Disk | undefined {
   if (disk.known.has(number) && !disk.held.has(number)) return undefined;
   const held = new Set([...disk.held].filter((each) => each !== number));
   return { ...disk, known: new Set([...disk.known, number]), held };
 }
 
-/** `without`: the members that will never hold a replica of the group, again or at all. */
+/**
+ * Ends a group once a quorum is gone. `without` lists the members that can never hold a replica of
+ * it in future.
+ */
 export function end(
   state: State,
   { number, without }: OfGroup & { readonly without: readonly string[] },
@@ -102,7 +117,7 @@ export function end(
   return changed(state, group, 'ended');
 }
 
-/** At any time: while its groups are made, or written to. */
+/** A table can be deleted at any time, even while its groups are being created or written to. */
 export function deleteTable(state: State): State | undefined {
   if (state.table !== 'making' && state.table !== 'active') return undefined;
   const groups = state.groups.map((group): Group => {
@@ -111,7 +126,7 @@ export function deleteTable(state: State): State | undefined {
   return { ...state, table: 'deleting', groups };
 }
 
-/** The record may go. */
+/** Removes the table's record once all its groups have ended. */
 export function strike(state: State): State | undefined {
   const isOver = state.groups.every(({ phase }) => phase === 'ended');
   return state.table === 'deleting' && isOver ? { ...state, table: 'deleted' } : undefined;

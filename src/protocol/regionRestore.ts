@@ -1,7 +1,10 @@
 /**
- * Completeness marks and the consistent cut of a region restore; spec: specs/backup/RegionRestore.tla.
- * Between the two passes of a mark there was an instant at which the region was in a state above
- * `slots` and below `reach`. Every argument for consistency rests on that, and none on clocks.
+ * Computes the consistent cut of a region restore, and the completeness marks that bound it. Spec:
+ * specs/backup/RegionRestore.tla.
+ *
+ * A mark consists of two consecutive passes over the commit slots of all groups. At some instant
+ * between the passes, every group was at or above its slot in `slots`, and at or below its slot in
+ * `reach`. Consistency relies only on that, and not on clocks.
  */
 
 /** A slot for each group, by its number. A group that is not listed is at slot 0. */
@@ -21,7 +24,9 @@ interface Between {
 
 /** The control plane's progress in reading commit slots. */
 export interface State {
+  /** The slots collected so far in the current pass. */
   readonly pass: Slots;
+  /** The last completed pass. */
   readonly previous: Slots | undefined;
 }
 
@@ -62,7 +67,10 @@ export function observe(
   return { state: ended, mark: { slots: state.previous, reach: pass } };
 }
 
-/** The groups whose archive ends before the mark does. `archived`: each group's last slot there. */
+/**
+ * The groups whose archive ends before the mark does. `archived` holds each group's last archived
+ * slot.
+ */
 export function missing({ reach }: Mark, archived: Slots): readonly number[] {
   return [...reach].flatMap(([group, slot]) => (at(archived, group) < slot ? [group] : []));
 }
@@ -77,17 +85,23 @@ export function precedes(lower: Mark, upper: Mark): boolean {
   return [...upper.slots].every(([group, slot]) => at(lower.reach, group) <= slot);
 }
 
-/** The slot that a group's clock suggests, moved between the marks. */
+/** Clamps the slot that a group's clock suggests to the range between the marks. */
 export function bounded(group: number, byClock: number, { lower, upper }: Between): number {
   return Math.max(at(lower.reach, group), Math.min(byClock, at(upper.slots, group)));
 }
 
-/** Whether a bounded cut is known to be consistent as it is: nothing moved between the passes. */
+/**
+ * Whether a bounded cut is already known to be consistent, because no group advanced between the
+ * passes.
+ */
 export function isSettled(cut: Slots, { reach }: Mark): boolean {
   return [...reach].every(([group, slot]) => at(cut, group) === slot);
 }
 
-/** The slots of a group, `after` one and up to `last`, that can make a bounded cut inconsistent. */
+/**
+ * The range of a group's slots that can make a bounded cut inconsistent: above `after`, up to
+ * `last`.
+ */
 export function window(
   group: number,
   { lower, upper }: Between,
@@ -96,8 +110,9 @@ export function window(
 }
 
 /**
- * The least cut above `cut` in which no transaction has a step without those of earlier phases. It
- * adds only entries that were chosen before one that the cut already had.
+ * Returns the smallest cut that contains `cut` and, with each step of a transaction, all steps of
+ * its earlier phases. It adds only entries that were chosen before an entry that the cut already
+ * had.
  */
 export function closed(cut: Slots, transactions: readonly (readonly Step[])[]): Slots {
   const result = new Map(cut);
@@ -116,8 +131,8 @@ export function closed(cut: Slots, transactions: readonly (readonly Step[])[]): 
 }
 
 /**
- * Whether an index update of the window is queued again. The index may already have a write that the
- * cut lacks, or lack one that the cut has dequeued. Applying an update twice is harmless.
+ * Whether an index update in the window must be queued again. The index may already have a write
+ * that the cut lacks, or lack one that the cut has dequeued. Applying an update twice is harmless.
  */
 export function isRequeued(step: QueueStep, cut: Slots): boolean {
   return step.isDequeued === isIn(step, cut);

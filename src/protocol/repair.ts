@@ -1,17 +1,20 @@
 /**
- * Which copies of a group are given up to be built again; spec: specs/repair/Repair.tla. A replica
- * that finds its copy damaged stops and keeps every byte; whoever sees all of them gives the copy up,
- * and only while a majority holds others that nobody has found damaged. What all find at once may be
- * a fault of the code that reads, and then these copies are all there is.
+ * Decides which damaged copies of a group may be discarded and rebuilt. Spec:
+ * specs/repair/Repair.tla.
+ *
+ * A replica that finds its copy damaged stops, but deletes nothing. An observer of all replicas
+ * discards the copy, and only while a majority holds copies in which no damage was found. If all
+ * replicas report damage at once, the cause may be a bug in the code that reads, and those copies
+ * are the only data left.
  */
 import { isQuorum } from './replication/operators.ts';
 
-/** A group as it is seen by whoever has its copies built again. */
+/** A group as seen by the observer that has its copies rebuilt. */
 export interface State {
   readonly members: readonly string[];
-  /** Those that hold a copy; others wait to be built again. */
+  /** The members that hold a copy. The others are waiting to be rebuilt. */
   readonly holding: readonly string[];
-  /** Those of them that found their copies damaged, and have stopped. */
+  /** The holders that found their copy damaged and have stopped. */
   readonly accused: readonly string[];
 }
 
@@ -20,18 +23,20 @@ export interface Step {
   readonly outputs: readonly { readonly kind: 'giveUp'; readonly replica: string }[];
 }
 
-/** A healthy group, or one with what was observed of its copies. */
+/**
+ * Creates the state of a healthy group or, with `observed`, of a group whose copies were inspected.
+ */
 export function init(members: readonly string[], observed?: Omit<State, 'members'>): State {
   const { holding = members, accused = [] } = observed ?? {};
   return { members, holding, accused };
 }
 
-/** Of the members: nobody has found these copies damaged, and others are built from them. */
+/** The members whose copies are not known to be damaged. Other copies are rebuilt from these. */
 export function whole({ holding, accused }: State): readonly string[] {
   return holding.filter((r) => !accused.includes(r));
 }
 
-/** The copy of one that has stopped is let go, to be built again from the others. */
+/** Discards the copy of a replica that has stopped, so that it is rebuilt from the others. */
 export function giveUp(state: State, { replica }: { readonly replica: string }): Step | undefined {
   const { members, holding, accused } = state;
   if (!accused.includes(replica)) return undefined;

@@ -1,19 +1,27 @@
 /**
- * How a request finds the group that has its place while groups split; spec: specs/routing/Routing.tla.
- * What must hold: whoever hears of owners late, or in another order, ends with what is so; each request
- * asks the metadata service, whether or not the router knew the way.
+ * Routes a request to the group that owns its key hash (`place`) while groups split. Spec:
+ * specs/routing/Routing.tla.
+ *
+ * Invariants: Routing tables converge on the true owners, even if updates arrive late or out of
+ * order. Every request queries the metadata service, even if the router's cache had the answer.
  */
 import { learn, ownerOf, owns } from './split.ts';
 import type { Owner, Owners, Range } from './split.ts';
 
-/** What a router knows of one table, and how often it was called for it, and asked the service. */
+/**
+ * A router's state for one table: its cache, and how many requests (`called`) and metadata queries
+ * (`asked`) it has made.
+ */
 export interface State {
   readonly cache: Owners;
   readonly called: number;
   readonly asked: number;
 }
 
-/** A write under way; `group`: where it was sent; 0: nobody knows yet. */
+/**
+ * A write in flight. `place` is its key hash, and `group` its destination, or 0 if that is not
+ * known yet.
+ */
 export interface Call {
   readonly place: string;
   readonly group: number;
@@ -32,12 +40,16 @@ const learnOwner = (known: Owners, owner: Owner): Owners =>
 
 const groupAt = ({ cache }: State, place: string): number => ownerOf(cache, place)?.group ?? 0;
 
-/** An instance of the service hears of a group, as it was at some time. */
+/**
+ * A metadata instance, whose routing table is `memds`, receives a possibly outdated update from a
+ * group.
+ */
 export const hear = (memds: Owners, owner: Owner): Owners => learnOwner(memds, owner);
 
 /**
- * What a group says of itself, and of the one after it. Where it had more once than that one began with, whoever has
- * it now is found from there.
+ * Merges a group's report of its own range and its successor's. Key hashes that the group once
+ * owned beyond the successor's initial range are also routed to the successor, which redirects
+ * further.
  */
 export function learnTold(known: Owners, range: Range): Owners {
   const { group, generation, child } = range;
@@ -47,7 +59,7 @@ export function learnTold(known: Owners, range: Range): Owners {
   });
 }
 
-/** It goes where the router knows to send it; the service is asked all the same. */
+/** Sends a write to the cached owner, and queries the metadata service regardless. */
 export function call(state: State, place: string): Called {
   const { cache, called, asked } = state;
   return {
@@ -57,20 +69,28 @@ export function call(state: State, place: string): Called {
   };
 }
 
-/** What an instance knew about a place, maybe long ago. */
+/** Merges a metadata instance's answer, which may be long out of date. */
 export function answer(state: State, owner: Owner | undefined): State {
   return owner === undefined ? state : { ...state, cache: learnOwner(state.cache, owner) };
 }
 
-/** The service does not answer: the table's record says where its places began. */
+/**
+ * Falls back to the initial owners in the table's record when the metadata service does not answer.
+ */
 export function lookUp(state: State, first: Owners): State {
   return { ...state, cache: first.reduce(learnOwner, state.cache) };
 }
 
-/** Whether a group takes a write: it is asked for a place, and for no version. */
+/**
+ * Whether a group accepts a write. Only the key hash matters; the request carries no routing
+ * version.
+ */
 export const serve = (range: Range, { place }: Pick<Call, 'place'>): boolean => owns(range, place);
 
-/** The group does not own the place: the write goes on to the one that begins where it ends. */
+/**
+ * A group that does not own the key hash redirects the write to the group whose range follows its
+ * own.
+ */
 export function redirect(
   state: State,
   { call, range }: { readonly call: Call; readonly range: Range },

@@ -1,12 +1,18 @@
 /**
- * Comparison of a partition's copies at one position of the log; spec: specs/scrub/Scrub.tla. The
- * scrubber marks a position, each replica reports the checksum of its copy there before it applies
- * more, and all are compared with a replica rebuilt from the archive alone. What must hold stands in
- * `invariants`; that nobody is accused without a cause, and that every wrong copy is found, needs
- * the copies and is the spec's. The spec's `length`, `archived` and `flipped` are its environment's.
+ * Compares a partition's copies at one log position. Spec: specs/scrub/Scrub.tla.
+ *
+ * The scrubber marks a position. Each replica reports the checksum of its copy at that position
+ * before it applies further entries, and the reports are compared with a reference rebuilt from the
+ * archive alone.
+ *
+ * `invariants` covers the scrubber's state. Only the spec, which models the copies, checks that
+ * there are no false alarms and that every corrupt copy is found. Its `length`, `archived` and
+ * `flipped` belong to the environment.
  */
 
-/** A checksum of a copy, and the position of the log up to which the copy has applied. */
+/**
+ * The checksum of a copy (`copy`), and the log position up to which the copy has applied entries.
+ */
 export interface CopyReport {
   readonly at: number;
   readonly copy: string;
@@ -14,7 +20,7 @@ export interface CopyReport {
 export interface Replica {
   readonly role: 'replica';
   readonly applied: number;
-  /** The marked position whose report is still owed; undefined between scrubs. */
+  /** The marked position for which a report is still due. Undefined between scrubs. */
   readonly marker: number | undefined;
 }
 export interface Scrubber {
@@ -22,6 +28,7 @@ export interface Scrubber {
   readonly marker: number | undefined;
   readonly reports: Readonly<Record<string, CopyReport>>;
   readonly reference: CopyReport | undefined;
+  /** The replicas that any scrub has found to differ from the reference. */
   readonly alarm: readonly string[];
 }
 export type Output =
@@ -41,7 +48,7 @@ export function init(role: 'replica' | 'scrubber'): Replica | Scrubber {
   return { role, marker: undefined, reports: {}, reference: undefined, alarm: [] };
 }
 
-/** The scrubber marks the end of the log: no replica can be past it. */
+/** The scrubber marks the end of the log, which no replica can have passed yet. */
 export function mark(
   state: Scrubber,
   { length }: { readonly length: number },
@@ -50,7 +57,7 @@ export function mark(
   return { state: { ...state, marker: length }, outputs: [{ kind: 'mark', at: length }] };
 }
 
-/** A replica applies the next entry, unless it owes a report on where it is. */
+/** A replica applies the next entry, unless it must first report on its current position. */
 export function apply(
   state: Replica,
   { length }: { readonly length: number },
@@ -62,7 +69,7 @@ export function apply(
   return { state: { ...state, applied: position }, outputs: [{ kind: 'apply', position }] };
 }
 
-/** A replica at the marker reports the checksum that it reads off its copy. */
+/** A replica that has reached the marker reports the checksum of its copy. */
 export function report(
   state: Replica,
   { copy }: { readonly copy: string },
@@ -76,7 +83,10 @@ export function report(
   };
 }
 
-/** A replica rebuilt from the archive alone, up to the marker; `copy` is its checksum. */
+/**
+ * Records the reference, which was rebuilt from the archive up to the marker. `copy` is its
+ * checksum.
+ */
 export function rebuild(
   state: Scrubber,
   { archived, copy }: { readonly archived: number; readonly copy: string },
@@ -87,7 +97,9 @@ export function rebuild(
   return { state: { ...state, reference: { at: marker, copy } }, outputs: [] };
 }
 
-/** All have reported: whoever differs from the reference is in alarm. */
+/**
+ * Once all replicas have reported, raises an alarm for each one that differs from the reference.
+ */
 export function compare(
   state: Scrubber,
   { replicas }: { readonly replicas: readonly string[] },

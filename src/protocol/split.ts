@@ -1,63 +1,78 @@
 /**
- * Who owns which places of a table while its groups split; spec: specs/split/Split.tla. What a group owns
- * is written in its own log, so that each write is decided on it. What must hold: each place has one
- * owner in each generation, and whoever hears of owners late, or in another order, ends with the same.
+ * Tracks which group owns which key hashes of a table while groups split. Spec:
+ * specs/split/Split.tla, which calls a key hash a "place".
  *
- * Range reads state the boundary they expect and are rejected if it has moved. Index marks stay
- * with the parent (specs/indexes/IndexSplit.tla).
+ * A group's range is stored in its own log, so every write is checked against it. Range reads state
+ * the boundary they expect and are rejected if it has moved. Index marks stay with the parent
+ * (specs/indexes/IndexSplit.tla).
+ *
+ * Invariants: Each key hash has one owner in each generation. Routing tables converge even if
+ * ownership updates arrive late or out of order.
  */
 import type { Configuration, State } from './membership/state.ts';
 
-/** A group holds the places from `from` on, up to `until`; null: all that come after. */
+/**
+ * A group and the key hashes that it owns: `from` inclusive to `until` exclusive, or to the end if
+ * null.
+ */
 export interface Owner {
   readonly group: number;
   readonly from: string;
   readonly until: string | null;
-  /** Of each place: the owner with the greatest one has it. */
+  /**
+   * Increases with each split. Of two claims to a key hash, the one with the higher generation
+   * wins.
+   */
   readonly generation: number;
 }
 
-/** `members`: the disks on which it is forked. */
+/** A newly split group. `members` lists the disks on which it is forked. */
 export interface Child extends Owner {
   readonly members: readonly string[];
 }
 
 /**
- * What a group says of itself. `child`: the group that begins where this one ends, as it began; null: none
- * does. Whoever looks for a place further on is sent from one to the next, until one owns it.
+ * A group's own record of its range. `child` is the group whose range follows this one, as it was
+ * when it was created, or null for the last range. A request for a later key hash follows these
+ * links until it reaches the owner.
  */
 export interface Range extends Owner {
   readonly table: string;
   readonly child: Child | null;
-  /** The slot of its parent after which its log begins; undefined: it did not split from another one. */
+  /**
+   * The parent's slot after which this group's log starts. Undefined if no split created the group.
+   */
   readonly base?: number;
 }
 
-/** What anybody knows of a table: owners in the order of their places, of which none has two. */
+/** A table's routing table: owners sorted by key hash, with ranges that do not overlap. */
 export type Owners = readonly Owner[];
 
-/** `place`: of an item's partition key, or as much of it as tells places apart. */
+/**
+ * `place` is the hash of an item's partition key, or a prefix of it long enough to compare with the
+ * bounds.
+ */
 export function owns({ from, until }: Pick<Owner, 'from' | 'until'>, place: string): boolean {
   return from <= place && (until === null || place < until);
 }
 
-/** What a group says of itself that is made for a part of a table. */
+/** Returns the range of a group that is created with its table. */
 export function init(part: Omit<Owner, 'generation'> & Pick<Range, 'table'>): Range {
   return { ...part, generation: 1, child: null };
 }
 
 export interface SplitAsk {
-  /** Of the range that the split is made for. */
+  /** The generation of the range that this request was made for. */
   readonly generation: number;
-  /** Where the child begins. */
+  /** The first key hash of the child. */
   readonly at: string;
-  /** The child's number, which no group ever had. */
+  /** The child's group number, which must never have been used. */
   readonly group: number;
-  /** Of the epoch that chooses the split. */
+  /** The members of the epoch in which the split is chosen. */
   readonly members: readonly string[];
 }
 
-/** What a group and its child say of themselves from then on. */
+/** The ranges of the parent and the child after a split. */
 export interface Halves {
   readonly parent: Range;
   readonly child: Range;
@@ -65,14 +80,18 @@ export interface Halves {
 
 type Members = Pick<Configuration, 'members' | 'storage'>;
 
-/** Whether these are all members of a group, and each holds items: another one would never fork a child. */
+/**
+ * Whether `some` are exactly the group's members and all are storage replicas. A log replica would
+ * never fork the child.
+ */
 function canFork({ members, storage }: Members, some: readonly string[]): boolean {
   return some.length === members.length && some.every((member) => storage.includes(member));
 }
 
 /**
- * Undefined: the range is no longer the one that this was made for, or it has no places on both sides; or the
- * members are others than when the leader was asked. `now`: those of the epoch in which it takes this into its log.
+ * Splits a range. Returns undefined if the range has changed since the request was made, if either
+ * half would be empty, or if the membership has changed. The last argument is the membership of the
+ * epoch in which the leader appends the split to its log.
  */
 export function split(
   range: Range,
@@ -89,16 +108,18 @@ export function split(
 }
 
 /**
- * Whether a member of a child knows that most have forked it: they have chosen something. Until then its parent
- * keeps its members, since a new one never applies an earlier split.
+ * Whether a member of a child knows that a majority has forked it, because the child has chosen an
+ * entry. Until then the parent must not change its members, since a new member never applies an
+ * earlier split.
  */
 export function hasForked(child: Pick<State, 'epoch' | 'opened' | 'commit'>): boolean {
   return child.epoch !== 1 || child.commit > child.opened;
 }
 
 /**
- * What the child says of itself that was split off by a write of `after` over `before`, in a slot of its parent.
- * Its own slots go on from that one, so that no item has a position twice.
+ * Returns the range of the child that was created when the parent's range changed from `before` to
+ * `after` in `slot`. The child's slots continue from that one, so that no log position is used
+ * twice for the same item.
  */
 export function born(before: Range, after: Range, slot: number): Required<Range> | undefined {
   const { from: at, group, members } = after.child ?? { from: '', group: 0, members: [] };
@@ -110,7 +131,7 @@ export function ownerOf(owners: Owners, place: string): Owner | undefined {
   return owners.find((owner) => owns(owner, place));
 }
 
-/** What is left of an owner's places without those of another. */
+/** Subtracts another owner's range from this owner's, which leaves up to two pieces. */
 function without(owner: Owner, other: Owner): readonly Owner[] {
   const { from, until } = other;
   if (until !== null && until <= owner.from) return [owner];
@@ -120,7 +141,10 @@ function without(owner: Owner, other: Owner): readonly Owner[] {
   return isMore ? [...before, { ...owner, from: until }] : before;
 }
 
-/** Of each place the owner with the greater generation stays, whichever is heard of first. */
+/**
+ * Merges one owner into a routing table. For each key hash the higher generation wins, in whatever
+ * order updates arrive.
+ */
 function learnOne(owners: Owners, { group, from, until, generation }: Owner): Owners {
   const told = { group, from, until, generation };
   const newer = owners.filter((owner) => owner.generation >= generation);
@@ -134,13 +158,13 @@ function learnOne(owners: Owners, { group, from, until, generation }: Owner): Ow
   );
 }
 
-/** What is known once a group has said this of itself, and of the one after it. */
+/** Merges a group's report of its own range and its successor's into a routing table. */
 export function learn(owners: Owners, range: Range): Owners {
   return (range.child === null ? [range] : [range, range.child]).reduce(learnOne, owners);
 }
 
 export const invariants = {
-  /** Of all groups of a table: no place is lost, and none has two owners. */
+  /** Given all groups of a table, every key hash has exactly one owner. */
   OneOwnerInv: (owners: Owners): boolean =>
     owners.every(({ from }, i) => from === (i === 0 ? '' : owners[i - 1]!.until)) &&
     owners.at(-1)?.until === null,

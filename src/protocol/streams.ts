@@ -1,36 +1,43 @@
 /**
- * The shards of a table's stream; spec: specs/streams/Streams.tla. A shard is a stretch of one group's log
- * between two splits. What must hold: whoever reads each shard after its parent sees the changes of each item
- * in their order, and each of them once.
+ * Derives the shards of a table's stream. A shard is the stretch of one group's log between two
+ * splits. Spec: specs/streams/Streams.tla.
+ *
+ * Invariant: A consumer that reads each shard after its parent sees every change of an item exactly
+ * once and in order.
  */
 
 export interface Group {
   readonly group: number;
-  /** The slot of its parent after which its log begins; 0: it has no parent. */
+  /** The parent's slot after which this group's log starts, or 0 if the group has no parent. */
   readonly base: number;
 }
 
 export interface ShardName {
   readonly group: number;
-  /** The slot after which it begins. */
+  /** The slot after which the shard starts. */
   readonly after: number;
 }
 
 export interface Shard extends ShardName {
-  /** Its last slot; undefined: it is open. */
+  /** The shard's last slot. Undefined while it is open. */
   readonly last: number | undefined;
   readonly parent: ShardName | undefined;
 }
 
-/** A group that a table is made with. */
+/** A group that is created with its table. */
 export const init = (group: number): Group => ({ group, base: 0 });
 
-/** `groups`: in the order of their places. Whatever stands between one and its parent was split off later. */
+/**
+ * `groups` must be sorted by key hash. Any group between a child and its parent was split off
+ * later.
+ */
 export function parentOf<G extends Group>(groups: readonly G[], child: G): G | undefined {
   return groups.slice(0, groups.indexOf(child)).findLast(({ base }) => base < child.base);
 }
 
-/** `groups`: all of a table, in the order of their places. Parents come before their children. */
+/**
+ * Lists the shards, parents first. `groups` must be all groups of the table, sorted by key hash.
+ */
 export function shards(groups: readonly Group[]): readonly Shard[] {
   const ended: Shard[] = [];
   const open = new Map<number, Shard>();
@@ -48,6 +55,8 @@ export function shards(groups: readonly Group[]): readonly Shard[] {
 }
 
 export const invariants = {
-  /** `seen`: of the changes of one item, the how-manieth each is. */
+  /**
+   * `seen` holds the ordinal numbers of one item's changes, in the order in which they were read.
+   */
   OrderInv: (seen: readonly number[]): boolean => seen.every((nth, i) => nth === i + 1),
 };

@@ -1,9 +1,12 @@
 /**
- * One item of a table that is strongly consistent over three regions; spec: specs/global/StrongTable.tla.
- * What must hold: one write is chosen for each version, and it was made of the version before.
+ * Paxos for one item of a table that is strongly consistent across three regions. Spec:
+ * specs/global/StrongTable.tla.
+ *
+ * Invariant: One write is chosen for each version, and that write was computed from the previous
+ * version.
  */
 
-/** In place of a ballot: the version is known to be chosen. */
+/** A special ballot value, which means that the version is known to be chosen. */
 export const learned = 0;
 
 export interface Vote<W> {
@@ -12,7 +15,7 @@ export interface Vote<W> {
   readonly ballot: number;
 }
 
-/** Of one region. */
+/** The acceptor state of one region. */
 export interface State<W> {
   readonly promised: number;
   readonly vote: Vote<W>;
@@ -28,7 +31,10 @@ function isAbove<W>(a: Vote<W>, b: Vote<W>): boolean {
   return b.ballot !== learned && (a.ballot === learned || a.ballot > b.ballot);
 }
 
-/** Of the votes of a quorum. What all of them have accepted is chosen. */
+/**
+ * Returns the latest of a quorum's votes. If the whole quorum has accepted it, it is marked as
+ * chosen.
+ */
 export function latest<W>(votes: readonly Vote<W>[]): Vote<W> {
   const top = votes.reduce((a, b) => (isAbove(b, a) ? b : a));
   return votes.some((vote) => isAbove(top, vote)) ? top : { ...top, ballot: learned };
@@ -38,7 +44,10 @@ export function promise<W>(state: State<W>, ballot: number): State<W> | undefine
   return ballot > state.promised ? { ...state, promised: ballot } : undefined;
 }
 
-/** `top`: the latest of a quorum that has promised. `write` is proposed only where no version is open. */
+/**
+ * `top` is the latest vote of a quorum that has promised. If it is chosen, proposes `write` as the
+ * next version; otherwise proposes `top` again.
+ */
 export function propose<W>(top: Vote<W>, ballot: number, write: W): Vote<W> {
   return top.ballot === learned ? { version: top.version + 1, write, ballot } : { ...top, ballot };
 }

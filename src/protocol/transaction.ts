@@ -1,44 +1,49 @@
 /**
- * Transactions by timestamp ordering and a ledger; spec: specs/transaction/Transaction.tla. Each action is
- * decided by the leader of one group, on one item or on one entry of the ledger. What must hold: all but
- * `begin` may come again, at any later time, and do no harm.
+ * Two-phase commit with timestamp ordering and a ledger of decisions. Spec:
+ * specs/transaction/Transaction.tla. Each action runs on the leader of one group, and affects one
+ * item or one ledger entry.
+ *
+ * Invariant: Every action except `begin` can safely be repeated at any later time.
  */
 
-/** Stamps are ordered as texts are; '' is before all others. */
+/** A transaction's timestamp. Stamps compare as strings, so '' precedes all others. */
 export type Stamp = string;
 export type Decision = 'commit' | 'cancel';
 
 export interface Lock {
   readonly stamp: Stamp;
-  /** What the item becomes with a commit. */
+  /** The value that the item gets if the transaction commits. */
   readonly staged: string | null;
 }
 
-/** One item, as its group has it. */
+/** The state of one item in its group. */
 export interface State {
-  /** null: it is absent. */
+  /** null if the item does not exist. */
   readonly value: string | null;
-  /** '': the floor stands for it. */
+  /** The stamp of the latest transaction on the item. If it is '', `floor` applies instead. */
   readonly stamp: Stamp;
   readonly lock: Lock | undefined;
-  /** Of the group: the stamp of all items that have none. */
+  /** Shared by the whole group: the stamp of all items that have none of their own. */
   readonly floor: Stamp;
 }
 
-/** What the ledger has under a request token. */
+/** The ledger's entry for one idempotency token. */
 export interface Entry {
   readonly stamp: Stamp;
   readonly state: 'open' | Decision | 'done';
-  /** Of the ledger's time: when it began, or was done. */
+  /** When the transaction began or, once it is done, when it finished, by the ledger's clock. */
   readonly atMs: number;
 }
 
 export const init: State = { value: null, stamp: '', lock: undefined, floor: '' };
 
-/** Of safe integers. */
+/** Enough digits for any safe integer. */
 const timeDigits = 16;
 
-/** A coordinator never takes the same time twice; its name tells its stamps from those of others. */
+/**
+ * Stamps are unique: a coordinator never uses the same time twice, and its name distinguishes it
+ * from others.
+ */
 export const stamp = (timeUs: number, coordinator: string): Stamp =>
   `${String(timeUs).padStart(timeDigits, '0')}-${coordinator}`;
 
@@ -46,7 +51,7 @@ const max = (a: Stamp, b: Stamp): Stamp => (a > b ? a : b);
 
 export const stampOf = (item: State): Stamp => (item.stamp === '' ? item.floor : item.stamp);
 
-/** Nothing is kept of an absent item: its stamp goes into the floor. */
+/** Nothing is stored for an absent, unlocked item, so its stamp is merged into the floor. */
 function keep(item: State): State {
   if (item.value !== null || item.lock !== undefined) return item;
   return { ...init, floor: max(item.floor, item.stamp) };
@@ -58,11 +63,19 @@ export function begin(entry: Entry | undefined, own: Stamp, nowMs: number): Entr
 
 export interface Prepared {
   readonly state: State;
-  /** `locked`: by another one; `late`: a later one has been here; `refused`: by its own condition. */
+  /**
+   * The reasons for a no:
+   * - `locked`: another transaction holds the lock.
+   * - `late`: a transaction with a later stamp has already reached the item.
+   * - `refused`: the transaction's own condition failed.
+   */
   readonly vote: 'yes' | 'locked' | 'late' | 'refused';
 }
 
-/** `staged`: what the transaction makes of the item's value; undefined: its condition does not hold. */
+/**
+ * Tries to lock an item. `staged` is its new value, or undefined if the transaction's condition
+ * failed.
+ */
 export function prepare(item: State, own: Stamp, staged: string | null | undefined): Prepared {
   if (item.lock?.stamp === own) return { state: item, vote: 'yes' };
   if (item.lock !== undefined) return { state: item, vote: 'locked' };
@@ -73,24 +86,30 @@ export function prepare(item: State, own: Stamp, staged: string | null | undefin
 
 export type Decided = Entry & { readonly state: Decision };
 
-/** The first decision stands, and whoever brings another is told that one. */
+/** The first decision is final. A later proposal gets that decision back. */
 function propose(entry: Entry | undefined, own: Stamp, wish: Decision): Decided | undefined {
   if (entry?.stamp !== own || entry.state === 'done') return undefined;
   return { ...entry, state: entry.state === 'open' ? wish : entry.state };
 }
 
-/** `isAgreed`: all items have said yes. */
+/** The coordinator decides. `isAgreed` means that all items voted yes. */
 export const decide = (
   entry: Entry | undefined,
   own: Stamp,
   isAgreed: boolean,
 ): Decided | undefined => propose(entry, own, isAgreed ? 'commit' : 'cancel');
 
-/** Another coordinator takes the first one for dead, rightly or not. */
+/**
+ * Another coordinator suspects, rightly or not, that the first one has failed, and proposes to
+ * cancel.
+ */
 export const recover = (entry: Entry | undefined, own: Stamp): Decided | undefined =>
   propose(entry, own, 'cancel');
 
-/** The item takes the stamp even if it was never locked: a prepare may still be on its way. */
+/**
+ * Applies the decision to an item. The item takes the stamp even if it was never locked, because a
+ * prepare may still be in flight.
+ */
 export function release(item: State, own: Stamp, decision: Decision): State {
   const stamped = { ...item, stamp: max(stampOf(item), own) };
   if (item.lock?.stamp !== own) return keep(stamped);
@@ -98,7 +117,10 @@ export function release(item: State, own: Stamp, decision: Decision): State {
   return keep({ ...stamped, value, lock: undefined });
 }
 
-/** All items have answered the decision. null: the token is free again. */
+/**
+ * Finishes a transaction once all items have acknowledged the decision. null frees the token for
+ * reuse.
+ */
 export function finish(
   entry: Entry | undefined,
   own: Stamp,
@@ -109,7 +131,7 @@ export function finish(
   return entry.state === 'cancel' ? null : undefined;
 }
 
-/** Whether a token has been kept for long enough. */
+/** Whether a finished transaction's token has been retained long enough to be deleted. */
 export function forget(
   entry: Entry | undefined,
   time: { readonly nowMs: number; readonly keptMs: number },
@@ -117,21 +139,23 @@ export function forget(
   return entry?.state === 'done' && time.nowMs >= entry.atMs + time.keptMs;
 }
 
-/** A put or a delete outside of transactions. */
+/** A put or delete outside any transaction. */
 export function write(item: State, value: string | null): State | undefined {
   return item.lock === undefined ? keep({ ...item, value }) : undefined;
 }
 
 const isFree = (item: State): boolean => item.lock === undefined;
 
-/** The first round of a transaction that reads. */
+/** The first round of a read transaction. */
 export const read = (item: State): string | null | undefined =>
   isFree(item) ? item.value : undefined;
 
-/** The second round. `isWritten`: the log has a write of the item since the first, or may have had. */
+/**
+ * The second round. `isWritten` means that the item was, or may have been, written since the first.
+ */
 export const confirm = (item: State, isWritten: boolean): boolean => isFree(item) && !isWritten;
 
 export const invariants = {
-  /** Of an item that has answered the decision of a transaction. */
+  /** An item that has acknowledged a transaction's decision no longer holds its lock. */
   ReleasedInv: (item: State, own: Stamp): boolean => item.lock?.stamp !== own,
 };

@@ -1,22 +1,27 @@
 /**
- * The write-ahead log of one replica as decisions; spec: specs/wal/Wal.tla. Bytes, files and
- * checksums belong to the storage that performs the outputs. What must hold stands in `invariants`;
- * that damage is never silent is shown by replay, on files.
+ * The state machine of one replica's write-ahead log. Spec: specs/wal/Wal.tla. The storage layer
+ * performs the outputs, and owns the bytes, files and checksums. `invariants` covers this state;
+ * replay against real files checks that damage is never silent.
  *
- * A record's `through` says how far the log was durable when it was written. On recovery a bad
- * record is corrupt if a later valid one says that it was durable, else torn; in both cases the
- * replica neither votes nor serves before its peers have repaired it (logRepair.ts, doubt.ts) and
- * `recover` accepts the result. The spec's `file`, `archive` and `synced` are the disk's and the
- * archive's, its `acked` is what callers know to be chosen. Segments are ranges of positions here:
- * how many records one has is the storage's choice. The item store advances `snapshot`.
+ * Each record's `through` says how far the log was durable when the record was written. During
+ * recovery, a bad record is corrupt if a later valid record shows that it had been durable, and
+ * torn otherwise. In both cases the replica neither votes nor serves until its peers have repaired
+ * it (logRepair.ts, doubt.ts) and `recover` accepts the result.
+ *
+ * The spec's `file`, `archive` and `synced` model the disk and the archive, and its `acked` is the
+ * position that callers know to be chosen. Segments are ranges of positions here, and the storage
+ * layer chooses their size. The item store advances `snapshot`.
  */
 
-/** An entry and the checksum that its maker gave it; both are the storage's to make. */
+/** An entry and the checksum that was computed when it was created. Both are opaque here. */
 export interface Entry {
   readonly body: unknown;
   readonly sum: unknown;
 }
-/** Whole segments of the log: from the first position of one to the last of one. */
+/**
+ * A run of whole segments, from the first position of one to the last position of another,
+ * inclusive.
+ */
 export interface Range {
   readonly from: number;
   readonly to: number;
@@ -25,21 +30,27 @@ export interface LogRecord extends Entry {
   readonly position: number;
   readonly through: number;
 }
-/** A record as it was read back: `valid` if the checksum of its bytes is the one it carries. */
+/** A record as it was read back. It is `valid` if its bytes match its stored checksum. */
 export interface ReadRecord extends LogRecord {
   readonly valid: boolean;
-  /** False where the file ends inside it. */
+  /** False if the file ends inside the record. */
   readonly whole: boolean;
 }
 export interface State {
   readonly mode: 'up' | 'down' | 'quarantined';
+  /** Why the replica is quarantined. */
   readonly reason: 'none' | 'corrupt' | 'torn';
+  /** Entries that are waiting in memory to be written. */
   readonly pending: readonly Entry[];
+  /** The position of the first record in the file. */
   readonly first: number;
+  /** The position of the last record written. */
   readonly known: number;
+  /** The last position that is known to be synced. */
   readonly durable: number;
+  /** The position of the durable local snapshot. */
   readonly snapshot: number;
-  /** The last position that the archive's manifest lists; it lists all before it. */
+  /** The last position that the archive's manifest lists. All earlier positions are listed too. */
   readonly manifest: number;
 }
 export interface Limits {
@@ -50,7 +61,7 @@ export type Output =
   | { readonly kind: 'persist'; readonly record: LogRecord }
   | { readonly kind: 'reply'; readonly upTo: number }
   | { readonly kind: 'stop'; readonly position: number }
-  /** The file keeps its records up to `last`, and is synced. */
+  /** Truncate the file after the record at `last`, and fsync it. */
   | { readonly kind: 'rewrite'; readonly last: number }
   | { readonly kind: 'upload'; readonly range: Range }
   | { readonly kind: 'list'; readonly range: Range }
@@ -60,10 +71,13 @@ export interface Step {
   readonly outputs: readonly Output[];
 }
 
-/** What a disk keeps of the log's state through a crash. */
+/** The part of the state that survives a crash. */
 export type Kept = Pick<State, 'first' | 'snapshot' | 'manifest'>;
 
-/** A new log; with what a disk kept, one that is down until it is read back. */
+/**
+ * Creates a new log or, given persisted state, a log that is down until `recover` has read its
+ * file.
+ */
 export function init(kept?: Kept): State {
   const fixed = { reason: 'none', pending: [], known: 0, durable: 0 } as const;
   if (kept === undefined) return { mode: 'up', ...fixed, first: 1, snapshot: 0, manifest: 0 };
@@ -71,13 +85,13 @@ export function init(kept?: Kept): State {
   return { mode: 'down', ...fixed, first, snapshot, manifest };
 }
 
-/** Every entry comes by here twice: fields that are written out cost a fraction of copied ones. */
+/** This runs twice per entry, and listing the fields is much faster than an object spread. */
 function withPending(state: State, pending: State['pending'], known: number): State {
   const { mode, reason, first, durable, snapshot, manifest } = state;
   return { mode, reason, pending, first, known, durable, snapshot, manifest };
 }
 
-/** The log takes an entry, with the checksum that its maker gave it. */
+/** Queues an entry for writing. */
 export function submit(
   state: State,
   { entry }: { readonly entry: Entry },
@@ -90,7 +104,7 @@ export function submit(
   return { state: withPending(state, [...pending, entry], known), outputs: [] };
 }
 
-/** The first waiting entry is written; `sum` is the checksum of its body as it is now. */
+/** Writes the first pending entry. `sum` is the checksum of its body, recomputed just now. */
 export function write(state: State, { sum }: { readonly sum: unknown }): Step | undefined {
   const { mode, pending, known, durable } = state;
   const [entry] = pending;
@@ -103,7 +117,9 @@ export function write(state: State, { sum }: { readonly sum: unknown }): Step | 
   };
 }
 
-/** An entry that was damaged in memory stops the replica: nothing of it is written. */
+/**
+ * Stops the replica, without writing anything, if the first pending entry was corrupted in memory.
+ */
 export function refuse(state: State, { sum }: { readonly sum: unknown }): Step | undefined {
   const { mode, pending, known } = state;
   const [entry] = pending;
@@ -112,14 +128,14 @@ export function refuse(state: State, { sum }: { readonly sum: unknown }): Step |
   return { state: init(state), outputs: [{ kind: 'stop', position: known + 1 }] };
 }
 
-/** An fsync ended that covers everything up to a position. */
+/** An fsync that covers every record up to `upTo` has completed. */
 export function sync(state: State, { upTo }: { readonly upTo: number }): Step | undefined {
   if (state.mode !== 'up') return undefined;
   if (upTo <= state.durable || upTo > state.known) return undefined;
   return { state: { ...state, durable: upTo }, outputs: [] };
 }
 
-/** What is durable may be acknowledged; `acked` is what was acknowledged before. */
+/** Acknowledges the durable records. `acked` is the last position that was already acknowledged. */
 export function acknowledge(state: State, { acked }: { readonly acked: number }): Step | undefined {
   if (state.mode !== 'up') return undefined;
   if (acked >= state.durable) return undefined;
@@ -128,14 +144,14 @@ export function acknowledge(state: State, { acked }: { readonly acked: number })
 
 const isBad = ({ valid, whole }: ReadRecord): boolean => !valid || !whole;
 
-/** A later valid record says that this position was durable. */
+/** Whether a later valid record shows that this position had been durable. */
 function certified(records: readonly ReadRecord[], position: number): boolean {
   return records.some(
     (later) => later.position > position && !isBad(later) && later.through >= position,
   );
 }
 
-/** The replica reads its file back: the records in order, from `first` on. */
+/** Recovers from the log file. `records` are its records in order, starting at `first`. */
 export function recover(
   state: State,
   { records }: { readonly records: readonly ReadRecord[] },
@@ -156,7 +172,10 @@ export function recover(
   };
 }
 
-/** A segment of acknowledged entries is copied whole. Its encoder refuses a damaged entry. */
+/**
+ * Uploads a whole segment of acknowledged entries to the archive. The encoder rejects a damaged
+ * entry.
+ */
 export function upload(
   state: State,
   { range, acked }: { readonly range: Range; readonly acked: number },
@@ -166,7 +185,9 @@ export function upload(
   return { state, outputs: [{ kind: 'upload', range }] };
 }
 
-/** The next segment was read back, as it was uploaded, and only then is listed. */
+/**
+ * Lists the next segment in the manifest, but only after it was read back from the archive intact.
+ */
 export function list(
   state: State,
   { range, intact }: { readonly range: Range; readonly intact: boolean },
@@ -175,7 +196,7 @@ export function list(
   return { state: { ...state, manifest: range.to }, outputs: [{ kind: 'list', range }] };
 }
 
-/** The first segment leaves the file: it is archived, and in a snapshot. */
+/** Drops the first segment from the file, once it is both archived and covered by a snapshot. */
 export function truncate(state: State, { range }: { readonly range: Range }): Step | undefined {
   if (state.mode !== 'up' || range.from !== state.first) return undefined;
   if (range.to > state.known) return undefined;
@@ -184,7 +205,9 @@ export function truncate(state: State, { range }: { readonly range: Range }): St
   return { state: { ...state, first: range.to + 1 }, outputs: [{ kind: 'drop', upTo: range.to }] };
 }
 
-/** What one replica's state shows by itself; the others need the disk. */
+/**
+ * The invariants that can be checked on one replica's state. The spec's others involve the disk.
+ */
 export const invariants = {
   TruncatedInv: ({ first, snapshot, manifest }: State): boolean =>
     first - 1 <= snapshot && first - 1 <= manifest,

@@ -62,7 +62,7 @@ describe('Init', () => {
     ['rate', { rate: 0 }],
     ['chunk', { chunk: 3 }],
     ['times', { lifetime: 1.5 }],
-    ['request has expired', { askInterval: 10 }],
+    ['askInterval', { askInterval: 10 }],
     ['budget', { restartBudget: -1 }],
   ])('refuses limits that contradict themselves: %s', (message, wrong) => {
     expect(() => init('server', { ...setup, ...wrong })).toThrow(message);
@@ -151,7 +151,7 @@ describe('Spend', () => {
 
   it('refuses a cost that is no positive integer, or for which no router would ask', () => {
     for (const cost of [0, 0.5, 5])
-      expect(() => spend(router, { cost }, setup)).toThrow(/cost|asks/);
+      expect(() => spend(router, { cost }, setup)).toThrow(/cost/);
   });
 });
 
