@@ -1,33 +1,42 @@
 /**
- * Groups that split from others, in the record of their table's groups; spec: specs/placement/ChildPlacement.tla.
- * What must hold: a child's number stands there before anybody is asked to make it; one that may still come is
- * struck off only with its table.
+ * Tracks the child groups of splits in a table's placement record. Spec:
+ * specs/placement/ChildPlacement.tla.
+ *
+ * Invariants:
+ * - A child's number is listed in the record before its parent is asked to split.
+ * - A child that may still be created is removed from the record only together with its table.
  */
 import type { State } from '../../protocol/placement.ts';
 import type { Range } from '../../protocol/split.ts';
 
 interface ReservedChild {
   readonly number: number;
-  /** Where its places begin. */
+  /** The first key hash of the child's range. */
   readonly from: string;
-  /** Those of its parent, as far as anybody knows now. */
+  /** The parent's members, as last observed. */
   readonly members: readonly string[];
-  /** Of its parent: it is asked for in no other, so that it cannot come once that is over. Earlier programs kept none. */
+  /**
+   * The parent's generation. The split is requested in this generation only, so the child cannot be
+   * created once the generation has ended. Undefined in records written by earlier versions.
+   */
   readonly generation?: number;
 }
 
-/** Its parent is to be asked for it next. */
+/** Lists the child in the record. The caller then asks the parent to split. */
 export function reserveChild(state: State, child: ReservedChild): State | undefined {
   const { table, groups } = state;
   if (table !== 'active' || groups.some(({ number }) => number === child.number)) return undefined;
   return { ...state, groups: [...groups, { ...child, phase: 'making' }] };
 }
 
-/** Not the parent's current one: a splitter that saw the reserved one end may be striking the child off. */
+/**
+ * The generation in which to request the split. It is the reserved one rather than the parent's
+ * current one, because a splitter that saw the reserved generation end may be removing the child.
+ */
 export const generationToAsk = (child: ReservedChild, parent: Range): number =>
   child.generation ?? parent.generation;
 
-/** `open`: the split may still happen. `over`: it never will. */
+/** `born`: the child exists. `open`: the split may still happen. `over`: it never will. */
 export type SplitOutcome = 'born' | 'open' | 'over';
 
 export function splitOutcome(parent: Range, child: number, generation: number): SplitOutcome {
@@ -35,7 +44,7 @@ export function splitOutcome(parent: Range, child: number, generation: number): 
   return parent.generation === generation ? 'open' : 'over';
 }
 
-/** It is there: its table has one part more. */
+/** Records that the child exists, which adds a partition to its table. */
 export function childIsBorn(state: State, number: number): State | undefined {
   const child = state.groups.find((each) => each.number === number && each.phase === 'making');
   if (child === undefined) return undefined;
@@ -45,7 +54,10 @@ export function childIsBorn(state: State, number: number): State | undefined {
   return { ...state, groups, parts: [...state.parts, child.from].sort() };
 }
 
-/** It never came, and never will: its parent has refused, or has other places by now. */
+/**
+ * Removes a child that will never exist, because its parent refused the split or its key range has
+ * changed.
+ */
 export function childIsRefused(state: State, number: number): State | undefined {
   const isChild = (each: State['groups'][number]): boolean =>
     each.number === number && each.phase === 'making';
@@ -53,6 +65,6 @@ export function childIsRefused(state: State, number: number): State | undefined 
   return { ...state, groups: state.groups.filter((each) => !isChild(each)) };
 }
 
-/** Children of which nobody has written down yet what became of them. */
+/** The reserved children whose outcome has not been recorded yet. */
 export const openChildren = ({ table, groups }: State): readonly ReservedChild[] =>
   table === 'active' ? groups.filter(({ phase }) => phase === 'making') : [];

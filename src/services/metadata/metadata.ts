@@ -1,26 +1,28 @@
 /**
- * Where the metadata of a region stand: tables, and the groups that they have for themselves. All of it is
- * in a group of its own, which is made as the first endpoint comes; its record alone is in a group of the
- * config. What must hold: whoever has not found that group reads and writes nothing there.
+ * Locates a region's metadata: the table records, and the placement records that list each table's
+ * groups. All of it is stored in a dedicated group, which is created when the first endpoint
+ * starts. Only the placement record of that group is stored in a group from the config.
+ *
+ * Invariant: a process reads and writes no metadata until it has found the metadata group.
  */
 import { partitionPrefix } from '../../storage/placement.ts';
 import type { ItemClient } from '../requests/itemClient.ts';
 import { ownId, Placements } from './placements.ts';
 
 const own = 'metadata';
-/** What has its records there. */
+/** Pseudo table IDs under which each kind of record is stored. */
 export const tablesId = ownId('tables');
 const placementsId = ownId('placements');
 const homeId = ownId('home');
-/** What the keys of the records begin with. */
+/** Key prefixes of the records. */
 export const homePrefix = partitionPrefix(homeId, '');
 export const placementsPrefix = partitionPrefix(placementsId, '');
 
 export class Metadata {
   readonly #items: ItemClient;
-  /** Of the group itself. */
+  /** Holds the placement record of the metadata group itself. */
   readonly home: Placements;
-  /** Of tables, by their ids. */
+  /** The placement records of tables, by table ID. */
   readonly placements: Placements;
   #isFound = false;
 
@@ -30,7 +32,10 @@ export class Metadata {
     this.placements = new Placements(items, placementsId);
   }
 
-  /** Whether the group is there; false: it is not made yet. */
+  /**
+   * Looks up the metadata group and routes metadata requests to it. Returns false if it does not
+   * exist yet.
+   */
   async find(): Promise<boolean> {
     if (this.#isFound) return true;
     const record = await this.home.find(own);
@@ -40,7 +45,7 @@ export class Metadata {
     return (this.#isFound = true);
   }
 
-  /** Has the group made, if nobody did before. */
+  /** Requests the creation of the metadata group, unless it has been requested already. */
   begin(): Promise<void> {
     return this.home.begin(own, ['']);
   }

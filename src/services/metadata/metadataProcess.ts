@@ -1,6 +1,9 @@
 /**
- * An instance of the metadata service as a process. What must hold: it is ready only when both doors are
- * open, and keeps nothing that is not told again.
+ * Runs an instance of the metadata service as a process.
+ *
+ * Invariants:
+ * - The instance logs that it is ready only after both of its ports are open.
+ * - It holds no state that the storage nodes would not send again after a restart.
  */
 import type { Logger } from 'pino';
 import { Counter, Gauge } from 'prom-client';
@@ -16,20 +19,20 @@ import { BadConfig } from '../region/regionConfig.ts';
 import type { MetadataEntry, RegionConfig } from '../region/regionConfig.ts';
 import { RouteServer } from './routeServer.ts';
 
-/** What an instance says of itself. */
+/** The status that an instance reports. */
 export interface MetadataStatus {
-  /** Its id. */
+  /** The instance's ID. */
   readonly node: string;
   readonly partitions: number;
-  /** What all that it knows takes of memory. */
+  /** Memory used by the routing map. */
   readonly bytes: number;
-  /** The same for all instances that know the same. */
+  /** A checksum of the routing map. Instances with the same routes have the same digest. */
   readonly digest: number;
-  /** How often endpoints have asked, once for each request. */
+  /** The number of route lookups by endpoints, which make one per request. */
   readonly asked: number;
-  /** How many changes the nodes have told. */
+  /** The number of routing updates that nodes have sent. */
   readonly news: number;
-  /** The nodes that have told what they lead. */
+  /** The nodes that have reported which groups they lead. */
   readonly nodes: readonly string[];
 }
 
@@ -88,7 +91,7 @@ export interface MetadataOptions {
   readonly keys: KeyRing | undefined;
 }
 
-/** What no node has led for so long, or twice that, is forgotten. */
+/** A route without a leader is dropped after one to two of these intervals. */
 const forgetMs = 600_000;
 
 export async function startMetadata({

@@ -1,7 +1,10 @@
 /**
- * The records of the groups that tables have for themselves, by the tables' ids. What must hold: a
- * record changes by the actions of src/protocol/placement.ts alone, and by one of two that see the same;
- * no number of a group is given twice.
+ * Stores the placement records, which list the groups of each table, by table ID.
+ *
+ * Invariants:
+ * - A record changes only through the actions of src/protocol/placement.ts.
+ * - Updates are compare-and-set, so at most one of two writers that read the same record succeeds.
+ * - No group number is allocated twice.
  */
 import { severalText } from '../../item/change.ts';
 import { init } from '../../protocol/placement.ts';
@@ -9,13 +12,13 @@ import type { State } from '../../protocol/placement.ts';
 import { partitionPrefix, placedAfter, tableIdLength } from '../../storage/placement.ts';
 import type { ItemClient } from '../requests/itemClient.ts';
 
-/** No table has such an id. */
+/** A pseudo table ID for internal records. No real table has such an ID. */
 export const ownId = (name: string): string => name.padEnd(tableIdLength, '-');
 const lastNumber = partitionPrefix(ownId('numbers'), '');
 const atOnce = 1_000;
 
 export interface Placement extends State {
-  /** Of the table. */
+  /** The table's ID. */
   readonly id: string;
 }
 
@@ -23,7 +26,7 @@ export class Placements {
   readonly #items: ItemClient;
   readonly #prefix: string;
 
-  /** `id`: where the records stand. */
+  /** `id` is the pseudo table ID under which the records are stored. */
   constructor(items: ItemClient, id: string) {
     this.#items = items;
     this.#prefix = partitionPrefix(id, '');
@@ -38,12 +41,15 @@ export class Placements {
     return text === null ? undefined : (JSON.parse(text) as Placement);
   }
 
-  /** A table is to have groups; nothing is done where it has, or is to have, some already. */
+  /** Creates the record that requests groups for a table. Does nothing if the record exists. */
   async begin(id: string, parts: readonly string[]): Promise<void> {
     await this.#write(this.#prefix + id, null, JSON.stringify({ id, ...init(parts) }));
   }
 
-  /** Gives what became of the record; undefined where there is none, or the action is not enabled. */
+  /**
+   * Applies an action to a record and returns the result. Returns undefined if there is no record,
+   * or the action is not enabled.
+   */
   async change(
     id: string,
     action: (state: State) => State | undefined,
@@ -71,8 +77,9 @@ export class Placements {
   }
 
   /**
-   * The first of so many numbers that no group has had. `seen`: the greatest that any is known to have.
-   * What counts them may be older: a restore from the archive takes each group as it was by its leader's clock.
+   * Allocates `count` consecutive unused group numbers and returns the first. `seen` is the
+   * greatest number known to be in use. The stored counter may be lower, because a restore from the
+   * archive cuts each group by the clock of its own leader.
    */
   async numbers(count: number, seen = placedAfter): Promise<number> {
     for (;;) {

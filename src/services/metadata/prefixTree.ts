@@ -1,19 +1,21 @@
 /**
- * A compressed prefix tree: keys in their order, each with a value, in a few dozen bytes each. A node stands
- * where two keys first differ, and knows the number of that bit alone; whole keys stand once, beside their
- * values. What must hold: looking up allocates nothing, whatever was put there and removed before.
+ * A crit-bit tree (a compressed binary prefix tree): an ordered map that takes a few dozen bytes
+ * per entry. An internal node stores only the index of the first bit in which the keys below it
+ * differ. Each key is stored once, next to its value.
+ *
+ * Invariant: a lookup allocates no memory, whatever was inserted or deleted before.
  */
 
-/** A leaf of the tree, until the tree changes. */
+/** A handle to an entry, valid until the tree changes. */
 export type Leaf = number;
 export const noLeaf: Leaf = -1;
 
 const headBytes = 4;
-/** Where a leaf stands that is free. */
+/** The record offset of a leaf that is on the free list. */
 const nowhere = 0xffff_ffff;
 const firstNodes = 64;
 const firstBytes = 4_096;
-/** A leaf is told from a node by its sign. */
+/** Child references to leaves are negative, and those to internal nodes are not. */
 const asChild = (leaf: Leaf): number => ~leaf;
 
 const bitOf = (key: Buffer, bit: number): number => {
@@ -28,53 +30,59 @@ const grown = (old: Uint32Array): Uint32Array<ArrayBuffer> => {
 };
 
 export class PrefixTree {
-  /** Of each node: the bit in which its keys differ, and who is below, where it is 0 and 1. */
+  /**
+   * Per internal node: the first bit in which its keys differ, and its children for the bit values
+   * 0 and 1.
+   */
   #bits = new Uint32Array(firstNodes);
   #children = new Int32Array(2 * firstNodes);
-  /** Of each leaf: where its key and value stand. */
+  /** Per leaf: the offset of its record. */
   #at = new Uint32Array(firstNodes);
   readonly #freeNodes: number[] = [];
   readonly #freeLeaves: number[] = [];
   #nodes = 0;
   #leaves = 0;
   #root: number | undefined;
-  /** Records: the lengths of key and value, the key, the value. */
+  /** Each record holds the key length, the value length, the key and the value. */
   #records = Buffer.alloc(firstBytes);
   #recordsEnd = 0;
-  /** What nobody stands in any more. */
+  /** Bytes of records that were deleted or replaced. */
   #leftBytes = 0;
 
   get size(): number {
     return this.#leaves - this.#freeLeaves.length;
   }
 
-  /** What it takes of memory, with what is free for the next ones. */
+  /** Memory in use, including spare capacity. */
   get bytes(): number {
     const { byteLength } = this.#children;
     return this.#bits.byteLength + byteLength + this.#at.byteLength + this.#records.length;
   }
 
-  /** No copy: it is good until the tree changes. */
+  /** Returns a view rather than a copy, which is valid until the tree changes. */
   key(leaf: Leaf): Buffer {
     const at = this.#at[leaf]!;
     return this.#records.subarray(at + headBytes, at + headBytes + this.#records.readUInt16LE(at));
   }
 
-  /** Whether a leaf's key has the first bytes of another one. */
+  /** Whether the leaf's key and `key` agree in their first `bytes` bytes. */
   beginsAs(leaf: Leaf, key: Buffer, bytes: number): boolean {
     const from = this.#at[leaf]! + headBytes;
     for (let i = 0; i < bytes; i += 1) if (this.#records[from + i] !== key[i]) return false;
     return true;
   }
 
-  /** As a key. */
+  /** Returns a view rather than a copy, which is valid until the tree changes. */
   value(leaf: Leaf): Buffer {
     const at = this.#at[leaf]!;
     const from = at + headBytes + this.#records.readUInt16LE(at);
     return this.#records.subarray(from, from + this.#records.readUInt16LE(at + 2));
   }
 
-  /** Keys are compared as if zeros followed them for ever: no two may differ in those alone. */
+  /**
+   * Keys are compared as if padded with zero bytes, so no two keys may differ only in trailing
+   * zeros.
+   */
   set(key: Buffer, value: Uint8Array): void {
     const near = this.#near(key);
     if (near === noLeaf) {
@@ -114,17 +122,20 @@ export class PrefixTree {
     return true;
   }
 
-  /** The greatest key that is not above this one; `noLeaf`: there is none. */
+  /** The leaf with the greatest key that is at most `key`, or `noLeaf`. */
   floor(key: Buffer): Leaf {
     return this.#beside(key, 1);
   }
 
-  /** The least key that is not below this one. */
+  /** The leaf with the least key that is at least `key`, or `noLeaf`. */
   ceiling(key: Buffer): Leaf {
     return this.#beside(key, 0);
   }
 
-  /** Those from one key on, and before another, in their order. The tree may not change meanwhile. */
+  /**
+   * Iterates over the keys in [from, until) in order. The tree must not change during the
+   * iteration.
+   */
   *range(from: Buffer, until: Buffer): Generator<Leaf> {
     for (let leaf = this.ceiling(from); leaf !== noLeaf;) {
       const key = this.key(leaf);
@@ -134,13 +145,14 @@ export class PrefixTree {
     }
   }
 
-  /** `side`: 1 for the next key below, where this one is not there; 0 for the next above. */
+  /** Finds `key` or, if it is absent, its predecessor (`side` 1) or its successor (`side` 0). */
   #beside(key: Buffer, side: 0 | 1): Leaf {
     const near = this.#near(key);
     if (near === noLeaf) return noLeaf;
     const bit = this.#difference(near, key);
     if (bit < 0) return near;
-    // All below this place differ from the key in the same bit, and so lie on one side of it.
+    // The descent stops at a subtree whose keys all first differ from `key` in the same bit, so
+    // they are all on one side of it.
     let [turn, child] = [-1, this.#root!];
     while (child >= 0 && this.#bits[child]! < bit) {
       if (bitOf(key, this.#bits[child]!) === side) turn = child;
@@ -150,7 +162,7 @@ export class PrefixTree {
     return turn < 0 ? noLeaf : this.#last(this.#children[2 * turn + 1 - side]!, side);
   }
 
-  /** The leaf that a key would be, if it were there; it has what nodes above it tell. */
+  /** Follows the bits of `key` down to a leaf. If the key is present, this is its leaf. */
   #near(key: Buffer): Leaf {
     let child = this.#root;
     if (child === undefined) return noLeaf;
@@ -162,7 +174,7 @@ export class PrefixTree {
     return this.#children[2 * node + bitOf(key, this.#bits[node]!)]!;
   }
 
-  /** The first bit in which they differ; negative: they are the same. */
+  /** The first bit in which the leaf's key differs from `key`, or -1 if they are equal. */
   #difference(leaf: Leaf, key: Buffer): number {
     const records = this.#records;
     const from = this.#at[leaf]! + headBytes;
@@ -175,7 +187,7 @@ export class PrefixTree {
     return -1;
   }
 
-  /** The greatest key below, or the least. */
+  /** The leaf with the greatest (`side` 1) or least (`side` 0) key in a subtree. */
   #last(child: number, side: 0 | 1): Leaf {
     while (child >= 0) child = this.#children[2 * child + side]!;
     return ~child;
@@ -238,7 +250,7 @@ export class PrefixTree {
     return at;
   }
 
-  /** What was left is used again; where that is little, there is more room than before. */
+  /** Compacts the live records into a new buffer, which is larger if there was little garbage. */
   #makeRoom(bytes: number): void {
     const keptBytes = this.#recordsEnd - this.#leftBytes;
     const records = Buffer.alloc(Math.max(firstBytes, Math.ceil(1.5 * (keptBytes + bytes))));
@@ -257,5 +269,5 @@ export class PrefixTree {
   }
 }
 
-/** Keys are text: none has a smaller byte at its end. */
+/** Appended to a key to find its successor. Keys are text, so none ends in a smaller byte. */
 const after = Buffer.from([1]);

@@ -1,10 +1,12 @@
 /**
- * An instance of the metadata service: storage nodes tell it who has which places, and routers ask it. It keeps
- * nothing on a disk: each node says all that it leads to one that knows nothing. What must hold: an answer
- * costs the same whatever a router knew before; nothing that serves a read or a write waits for it.
+ * An instance of the metadata service. Storage nodes report which group owns which range of key
+ * hashes, and routers look the routes up. Each instance holds all routes in memory and nothing on
+ * disk. Leaders push changes within 0.1 seconds and refill a restarted instance within two; the
+ * higher generation wins.
  *
- * Each instance holds all routes in memory. Leaders push changes within 0.1 seconds and refill a
- * restarted instance within two; the higher generation wins.
+ * Invariants:
+ * - A lookup costs the same whether or not the router has cached the route.
+ * - No read or write waits for this service.
  */
 import { ByteReader, ByteWriter } from '../../world/bytes.ts';
 import type { Address, Link, Listener, Wire } from '../../world/wire.ts';
@@ -34,17 +36,17 @@ export class RouteServer {
     this.#o = o;
   }
 
-  /** How often routers have asked, one for each request of theirs. */
+  /** The number of route lookups. Routers make one per request. */
   get asked(): number {
     return this.#asked;
   }
 
-  /** How many changes the nodes have told. */
+  /** The number of routing updates that nodes have sent. */
   get news(): number {
     return this.#news;
   }
 
-  /** The nodes that have told what they lead. */
+  /** The nodes that have reported which groups they lead. */
   get nodes(): readonly string[] {
     return [...this.#heard.keys()].sort();
   }
@@ -77,7 +79,8 @@ export class RouteServer {
 
   #answer(content: Buffer, link: Link): void {
     const asked = new ByteReader(content);
-    // Of its own: what was written before a bad question must not reach another router.
+    // A new writer per frame, so that the answers before a malformed lookup cannot leak to another
+    // router.
     const answers = new ByteWriter();
     for (; asked.left > 0; this.#asked += 1) this.routes.answer(asked.blob(), answers);
     link.send(answers.take());

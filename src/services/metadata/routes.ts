@@ -1,6 +1,8 @@
 /**
- * Who has which places of which tables, and who leads there, of all tables of a region; spec:
- * specs/routing/Routing.tla, `Hear`. What must hold: what comes late never takes the place of what is newer.
+ * The routing map of a region: for every table, which group owns each range of key hashes and which
+ * node leads that group. Spec: `Hear` in specs/routing/Routing.tla.
+ *
+ * Invariant: a delayed update never replaces a newer route.
  */
 import { crc32 } from 'node:zlib';
 import { hear } from '../../protocol/routing.ts';
@@ -11,7 +13,7 @@ import { checkAsked, nothingKnown, readRest, writeRoute } from '../requests/rout
 import type { Route, RouteNews } from '../requests/routeCodec.ts';
 import { noLeaf, PrefixTree } from './prefixTree.ts';
 
-/** After all places. */
+/** Sorts after every key hash. */
 const end = '\u007f';
 
 const ownerIn = ({ group, from, until, generation }: Route): Owner => {
@@ -36,12 +38,12 @@ export class Routes {
     return this.#tree.bytes;
   }
 
-  /** Of all that is known: instances that know the same have the same. */
+  /** A checksum of all routes. Instances with the same routes have the same digest. */
   get digest(): number {
     return this.#digest >>> 0;
   }
 
-  /** Tells whether that was new. */
+  /** Applies a routing update, and returns whether it changed the map. */
   hear({ table, route }: RouteNews): boolean {
     const known = this.#around(table, route);
     const leaders = new Map<number, Route>();
@@ -59,7 +61,7 @@ export class Routes {
     return next.map((each) => this.#set(table, each)).includes(true) || gone.length > 0;
   }
 
-  /** What a node led, and leads no more, is led by nobody until somebody says so. */
+  /** Marks the routes that a node led as leaderless, until a node reports that it leads them. */
   leave(node: string): void {
     for (const news of [...this.all()]) {
       const { table, route } = news;
@@ -68,8 +70,8 @@ export class Routes {
   }
 
   /**
-   * What nobody leads any more, and nobody led when this was called last, is of a table that is gone: whoever
-   * comes to lead it after all tells it again.
+   * Drops the routes that were leaderless at both this call and the previous one, since their table
+   * was presumably deleted. If such a group does get a leader, the leader reports the route again.
    */
   forgetLeft(): void {
     const left = [...this.all()].flatMap(({ table, route: { from, leader } }) =>
@@ -84,7 +86,10 @@ export class Routes {
     yield* this.#between('', end);
   }
 
-  /** Writes who has a key, by its table's id and its place, or that nothing is known of its table. */
+  /**
+   * Writes the route for `key` (a table ID followed by a key hash), or a marker if the table is
+   * unknown.
+   */
   answer(key: Buffer, to: ByteWriter): void {
     checkAsked(key, tableIdLength);
     const leaf = this.#tree.floor(key);
@@ -93,7 +98,7 @@ export class Routes {
     else to.count(nothingKnown);
   }
 
-  /** All that have any of the places, and the one before them. */
+  /** The routes that overlap the range, including the last one that starts at or before it. */
   #around(table: string, { from, until }: Owner): readonly Route[] {
     const before = this.#tree.floor(Buffer.from(table + from));
     const isOfTable = before !== noLeaf && this.#tree.key(before).toString().startsWith(table);

@@ -1,7 +1,9 @@
 /**
- * The groups that tables have for themselves, as endpoints see them: an endpoint writes down that a table
- * is to have some, or none any more, and the control plane sees to it. What must hold: a table that has
- * groups was told all of them, and they stay the same as long as it is there.
+ * The endpoint's side of creating and dropping a table's groups. The endpoint records the request
+ * in the placement record, and the control plane carries it out.
+ *
+ * Invariant: a table receives all of its initial groups at once, and that list stays the same for
+ * as long as the table exists.
  */
 import { deleteTable } from '../../protocol/placement.ts';
 import { evenParts } from '../../storage/placement.ts';
@@ -11,17 +13,17 @@ import type { ItemClient } from '../requests/itemClient.ts';
 import { Metadata } from './metadata.ts';
 
 export interface TableGroupsOptions {
-  /** Tells the control plane that there is something to do. */
+  /** Notifies the control plane that there is work to do. */
   readonly wake: () => void;
-  /** How many groups a table has that is on demand. */
+  /** The initial number of groups of an on-demand table. */
   readonly onDemand: number;
 }
 
-/** What AWS gives to a partition, in units a second. */
+/** The throughput that AWS allows one partition, in capacity units per second. */
 const readMax = 3_000;
 const writeMax = 1_000;
 const groupsMax = 64;
-/** It is shorter than that of any table: such groups never split. */
+/** Shorter than any table ID. Groups with such an ID never split. */
 const ledgerId = 'ledger';
 const ledgerGroups = 2;
 
@@ -34,18 +36,19 @@ export class TableGroups {
     this.#metadata = new Metadata(items);
   }
 
-  /** Whether the group is there that has the metadata; it is made where nobody did that yet. */
+  /** Whether the metadata group exists. If it does not, this requests its creation. */
   async isReady(): Promise<boolean> {
     if (await this.#metadata.find()) return true;
     await this.#metadata.begin().catch((error: unknown) => {
-      // Many try this at once, and whoever comes next looks again: no client's request fails for it.
+      // Many endpoints try this at once and the next caller checks again, so an unknown outcome
+      // need not fail a client's request.
       if (!(error instanceof OutcomeUnknown)) throw error;
     });
     this.#o.wake();
     return false;
   }
 
-  /** Where the parts of a new table begin. */
+  /** The initial partitions of a new table, whose groups are not assigned yet. */
   partsFor(throughput: { readonly read: number; readonly write: number } | undefined): Part[] {
     const { read = 0, write = 0 } = throughput ?? {};
     const wanted = Math.ceil(read / readMax + write / writeMax);
@@ -53,7 +56,11 @@ export class TableGroups {
     return evenParts(Math.max(1, count)).map((from) => ({ from, group: 0 }));
   }
 
-  /** The parts with their groups; undefined: these are still being made. `isGone`: of the table, by now. */
+  /**
+   * Requests groups for the partitions. Returns the partitions with their group numbers, or
+   * undefined while the groups are being created. `isGone` checks whether the table has been
+   * deleted.
+   */
   async made(
     id: string,
     parts: readonly Part[],
@@ -66,7 +73,8 @@ export class TableGroups {
         id,
         parts.map(({ from }) => from),
       );
-      // Whoever was held up finds no record of a table that was deleted meanwhile, either.
+      // A delayed caller also finds no record if the table was deleted meanwhile, and must undo its
+      // request.
       if (await isGone()) await this.drop(id);
       this.#o.wake();
     }
@@ -78,7 +86,10 @@ export class TableGroups {
     }));
   }
 
-  /** Those of the ledger of transactions; undefined: they are not made. `isNeeded`: they are to be. */
+  /**
+   * The groups of the transaction ledger, or undefined if they do not exist yet. If `isNeeded`,
+   * this requests their creation.
+   */
   async ledger(isNeeded: boolean): Promise<readonly number[] | undefined> {
     if (!(await this.#metadata.find())) return undefined;
     const { placements } = this.#metadata;
@@ -91,7 +102,9 @@ export class TableGroups {
     return undefined;
   }
 
-  /** Tells whether all of them are gone; else it is to be asked again. */
+  /**
+   * Requests the deletion of a table's groups. Returns whether all are gone; if not, call it again.
+   */
   async drop(id: string): Promise<boolean> {
     const { placements } = this.#metadata;
     if ((await placements.change(id, deleteTable)) !== undefined) this.#o.wake();

@@ -1,6 +1,8 @@
 /**
- * The records of tables, as far as they tell where a table stands: see src/api/table/tables.ts. What must hold: what
- * others change of a record meanwhile stays.
+ * Reads and updates the routing fields of table records. The full record is defined in
+ * src/api/table/tables.ts.
+ *
+ * Invariant: an update preserves concurrent changes to the record by other writers.
  */
 import { severalText } from '../../item/change.ts';
 import { readStored, storedText } from '../../item/storedText.ts';
@@ -18,21 +20,21 @@ export interface PlacedRecord {
   readonly status: string;
   readonly parts?: readonly Part[];
   readonly owners?: Owners;
-  /** Its global indexes. */
+  /** The table's global secondary indexes. */
   readonly global?: readonly { readonly id: string; readonly name: string }[];
 }
 
 const prefix = partitionPrefix(tablesId, '');
 const atOnce = 100;
 
-/** Of the text of its item. */
+/** Parses a table record from the text of the item that stores it. */
 export const tableIn = <T extends PlacedRecord>(text: string): T =>
   JSON.parse((readStored(text).get('table')?.value as string | undefined) ?? 'null') as T;
 
 export class TableRecords {
   readonly #items: ItemClient;
 
-  /** Of a region whose metadata were found. */
+  /** The caller must have found the region's metadata group first. */
   constructor(items: ItemClient) {
     this.#items = items;
   }
@@ -54,7 +56,10 @@ export class TableRecords {
     return found;
   }
 
-  /** Endpoints that have not met the groups themselves find them there. */
+  /**
+   * Saves a group's new key range in the table record, for endpoints that have not yet contacted
+   * the group.
+   */
   async learn(name: string, range: Range): Promise<void> {
     for (;;) {
       const text = await this.#items.get(prefix + name, false);
