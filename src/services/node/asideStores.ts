@@ -1,4 +1,4 @@
-/** Removes item stores that were set aside, once the node has all that they held anew. */
+/** Removes damaged item stores that were set aside, once the node has rebuilt all of their data. */
 import type { Logger } from 'pino';
 import { asides, dropAsides } from '../../storage/items/setAside.ts';
 import type { Clock, Timer } from '../../world/clock.ts';
@@ -8,11 +8,11 @@ const lookMs = 5_000;
 
 export interface AsideStoresOptions {
   readonly disk: Disk;
-  /** Of the item store. */
+  /** The item store's directory. */
   readonly folder: string;
   readonly clock: Clock;
   readonly logger: Pick<Logger, 'warn' | 'info'>;
-  /** All that the node is a member with is here, up to date and undamaged. */
+  /** Whether every replica that belongs on this node is present, up to date and undamaged. */
   readonly isWhole: () => boolean;
 }
 

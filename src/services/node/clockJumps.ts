@@ -1,29 +1,37 @@
 /**
- * Whether this machine's clocks agree about how much time has passed. The clock that leases are
- * counted by stands still while a machine is suspended, and the wall clock does not: what it is ahead
- * by afterwards has passed without this node. What must hold: after a longer jump than the drift that
- * leases reckon with, whoever looks is told before he trusts a lease. A wall clock that is set, by
- * hand or by a time server, looks the same and is taken for it.
+ * Detects jumps between this machine's monotonic clock and its wall clock. The monotonic clock,
+ * which times leases, stops while the machine is suspended, but the wall clock does not. The
+ * difference is time that has passed without this node noticing.
  *
- * The boot clock costs 260 times more to read and also stops in paused VMs.
+ * Invariant: a jump larger than the drift that leases allow for is reported to the caller before it
+ * trusts a lease. Setting the wall clock, by hand or by NTP, looks the same and is treated as a
+ * jump.
+ *
+ * The boot clock is not used, because it costs 260 times more to read and also stops in paused VMs.
  */
 
-/** Two clocks that tell whole milliseconds, read one after the other, may seem to differ by this. */
+/**
+ * Two clocks with millisecond resolution, read one after the other, may appear to differ by this
+ * much.
+ */
 const readMs = 4;
-/** A process that is held up between two readings learns little: it reads again, so often. */
+/**
+ * A reading is unreliable if the process was paused in the middle of it, so it is tried up to this
+ * many times.
+ */
 const readingsMax = 8;
 
 export interface ClockJumpsOptions {
   readonly nowMs: () => number;
   readonly wallMs: () => number;
   readonly leaseMs: number;
-  /** By how much clocks may drift apart during one lease. */
+  /** How far clocks may drift apart during one lease. */
   readonly driftMs: number;
 }
 
 interface Reading {
   readonly nowMs: number;
-  /** How far the wall clock is ahead. */
+  /** The wall clock minus the monotonic clock. */
   readonly aheadMs: number;
 }
 
@@ -50,25 +58,25 @@ export class ClockJumps {
     }
   }
 
-  /** Whether time has passed, since the last look, that one of the clocks does not know of. */
+  /** Returns whether the clocks have jumped relative to each other since the last check. */
   look(): boolean {
     const reading = this.#read();
     const jumpMs = reading.aheadMs - this.#last.aheadMs;
     const { leaseMs, driftMs } = this.#o;
-    // A lease may lie across two of the times that are looked at.
+    // The limit is half the drift, because one lease may span two measurement periods.
     const jumped = Math.abs(jumpMs) > Math.max(readMs, driftMs / 2);
     if (jumped) this.#skippedMs += Math.max(0, jumpMs);
-    // Clocks that run unevenly drift apart by and by.
+    // Renew the baseline once per lease, so that gradual drift does not add up to a jump.
     if (jumped || reading.nowMs >= this.#last.nowMs + leaseMs) this.#last = reading;
     return jumped;
   }
 
-  /** The time that passed unnoticed. */
+  /** The total time that the monotonic clock has missed. */
   get skippedMs(): number {
     return this.#skippedMs;
   }
 
-  /** All time that has passed since some start: by this requests expire. */
+  /** Monotonic time plus the time that it has missed. Requests expire by this clock. */
   get passedMs(): number {
     return this.#o.nowMs() + this.#skippedMs;
   }

@@ -1,6 +1,9 @@
 /**
- * A storage node as a process: its disk, its side door, its metrics. What must hold: it is ready
- * only when both doors are open, and closes what it opened, whatever fails.
+ * Runs a storage node as a process, with its disk, its HTTP status server and its metrics.
+ *
+ * Invariants:
+ * - The node logs that it is ready only after both of its ports are open.
+ * - It closes everything that it opened, whatever fails.
  */
 import { join } from 'node:path';
 import type { Logger } from 'pino';
@@ -42,19 +45,19 @@ import type { StorageNodeOptions } from './storageNodeOptions.ts';
 interface NodeProcessOptions {
   readonly region: RegionConfig;
   readonly node: string;
-  /** The region's folder: the node's data lie in a folder of its name. */
+  /** The region's directory. The node's data is in a subdirectory named after the node. */
   readonly folder: string;
   readonly logger: Logger;
-  /** The region begins, and this node with it. */
+  /** This node is starting as part of a new region. */
   readonly fresh: boolean;
   readonly trace?: NonNullable<StorageNodeOptions['trace']>;
-  /** Undefined: the region has none. */
+  /** The TLS keys, or undefined if the region uses none. */
   readonly keys?: KeyRing | undefined;
 }
 
 export interface NodeProcess {
   readonly node: StorageNode;
-  /** Settled when the node cannot go on: its log has failed. */
+  /** Resolves when the node cannot continue, for example because its log has failed. */
   readonly failed: Promise<Error>;
   close(): Promise<void>;
 }
@@ -67,7 +70,7 @@ interface Kept {
   readonly wire: Wire;
 }
 
-/** How a running node reports that it cannot continue as it is. */
+/** How a running node reports that it must stop or restart. */
 interface Ends {
   readonly fail: (error: Error) => void;
   readonly restart: (why: string) => void;
@@ -83,7 +86,7 @@ function regionTimeOf({ region, node, keys, logger }: NodeProcessOptions): () =>
     });
 }
 
-/** The node itself, on a real network and clock; what becomes of it is written to the log. */
+/** Starts the node on the real network and clock, and logs its events. */
 function startStorage(
   o: NodeProcessOptions,
   { folder, itemsFolder, disk, store, wire }: Kept,
@@ -106,7 +109,7 @@ function startStorage(
       const isDisk = [LogStopped, StoreStopped, FolderBehind].some((kind) => error instanceof kind);
       const end = isDisk ? endOf(folder, error) : error;
       if (!(end instanceof ItemsSetAside)) return fail(end);
-      // Where not even that can be written it is the disk.
+      // If even the damage marker cannot be written, the disk itself has failed.
       markDamaged(disk).then(
         () => fail(end),
         () => fail(new DiskFailed(folder, error)),
@@ -156,7 +159,7 @@ export async function startNode(o: NodeProcessOptions): Promise<NodeProcess> {
   };
 }
 
-/** A node from one start to the next. */
+/** Starts one run of the node, which lasts until it is closed or restarted. */
 async function startRun(o: NodeProcessOptions, ends: Ends): Promise<Omit<NodeProcess, 'failed'>> {
   const { region, logger, keys } = o;
   const wire = securedWire(keys);
@@ -202,7 +205,7 @@ async function startRun(o: NodeProcessOptions, ends: Ends): Promise<Omit<NodePro
   return { node, close };
 }
 
-/** Whom the node tells what it leads. */
+/** Starts publishing this node's routes, if the region has a metadata service. */
 function routeNewsOf(
   { region, node, keys }: NodeProcessOptions,
   replicas: RouteNewsOptions['replicas'],
@@ -232,7 +235,7 @@ function listening({ region, node }: NodeProcessOptions): Wanted[] {
   });
 }
 
-/** Once when the archive begins to fail, once when it works again. */
+/** Logs once when archiving starts failing, and once when it recovers. */
 function told(logger: Logger): (error: Error | undefined) => void {
   return (err) => {
     if (err === undefined) logger.info('archiving has resumed');

@@ -1,7 +1,11 @@
 /**
- * Tells the instances of the metadata service which places the groups have that this node leads. What must
- * hold: what is sent is in proportion to what has changed; an instance that heard less than is kept here is
- * told all; nothing waits for any of them.
+ * Publishes the key ranges of the groups that this node leads to the instances of the metadata
+ * service.
+ *
+ * Invariants:
+ * - The data sent is proportional to what has changed.
+ * - An instance that has missed changes which are no longer retained gets all current routes.
+ * - Nothing waits for an instance.
  */
 import { placedAfter } from '../../storage/placement.ts';
 import { ByteReader, ByteWriter } from '../../world/bytes.ts';
@@ -13,7 +17,7 @@ import { writeHello } from '../requests/hello.ts';
 import { readHeard, writeNews } from '../requests/routeCodec.ts';
 import type { Heard, RouteNews as News } from '../requests/routeCodec.ts';
 
-/** What is told of a replica. */
+/** The parts of a replica that determine its route. */
 export interface Told {
   readonly group: number;
   readonly lasting: Pick<Replica['lasting'], 'phase' | 'ballot'>;
@@ -27,7 +31,7 @@ export interface RouteNewsOptions {
   readonly replicas: ReadonlyMap<number, Told>;
   readonly wire: Wire;
   readonly clock: Clock;
-  /** So many groups that are led here no more are kept to be told. */
+  /** How many changes are retained for groups that this node no longer leads. */
   readonly leftMax?: number;
 }
 
@@ -37,9 +41,9 @@ const lookMs = 100;
 const dialMs = 2_000;
 
 interface Change {
-  readonly at: number;
+  readonly sequence: number;
   readonly news: News;
-  /** Undefined: the node leads it no more. */
+  /** Undefined if this node no longer leads the group. */
   readonly range: Replica['calls']['range'];
 }
 
@@ -55,17 +59,20 @@ class Instance {
     this.#address = address;
   }
 
-  /** Up to which change of this process it has been told; undefined: it does not listen yet. */
+  /**
+   * The last change of this process that the instance has received. Undefined until the instance
+   * has replied to the greeting.
+   */
   told(process: string): number | undefined {
     return this.#heard && (this.#heard.process === process ? this.#heard.last : 0);
   }
 
-  /** Of news that were sent. */
+  /** Sends updates and, on success, records the instance's new position. */
   tell(content: Uint8Array, heard: Heard): void {
     if (this.#link?.send(content) === true) this.#heard = heard;
   }
 
-  /** Makes a link where there is none, now and then. */
+  /** Connects if there is no connection, at most once per retry interval. */
   dial(): void {
     const { wire, clock, region, node } = this.#o;
     const nowMs = clock.nowMs();
@@ -83,7 +90,7 @@ class Instance {
     };
     wire.connect(this.#address, events).then(
       (link) => {
-        // It was overtaken by another dial, or by the end.
+        // Another attempt has connected first, or the publisher was closed.
         if (this.#link !== undefined || this.#dialMs === Infinity) return link.close();
         this.#link = link;
         link.send(writeHello({ role: 'peer', region, from: node }));
@@ -104,11 +111,11 @@ export class RouteNews {
   readonly #instances: readonly Instance[];
   readonly #timer: Timer;
   readonly #writer = new ByteWriter();
-  /** By groups, the latest change last. */
+  /** The latest change of each group, oldest first. */
   readonly #changes = new Map<number, Change>();
   readonly #left = new Set<number>();
   #last = 0;
-  /** Changes up to this one may be forgotten. */
+  /** Changes up to this sequence number may have been evicted. */
   #forgotten = 0;
 
   constructor(o: RouteNewsOptions) {
@@ -150,23 +157,23 @@ export class RouteNews {
     this.#left.add(group);
     if (this.#left.size <= (this.#o.leftMax ?? usualLeftMax)) return;
     const [oldest] = this.#left;
-    this.#forgotten = this.#changes.get(oldest!)!.at;
+    this.#forgotten = this.#changes.get(oldest!)!.sequence;
     this.#changes.delete(oldest!);
     this.#left.delete(oldest!);
   }
 
-  #note(group: number, change: Omit<Change, 'at'>): void {
+  #note(group: number, change: Omit<Change, 'sequence'>): void {
     this.#last += 1;
     this.#changes.delete(group);
-    this.#changes.set(group, { ...change, at: this.#last });
+    this.#changes.set(group, { ...change, sequence: this.#last });
   }
 
   #tell(instance: Instance): void {
     const told = instance.told(this.#process);
     if (told === undefined || told >= this.#last) return;
     const isAll = told <= this.#forgotten;
-    const changes = [...this.#changes.values()].filter(({ at, range }) =>
-      isAll ? range !== undefined : at > told,
+    const changes = [...this.#changes.values()].filter(({ sequence, range }) =>
+      isAll ? range !== undefined : sequence > told,
     );
     const heard = { process: this.#process, last: this.#last };
     writeNews(

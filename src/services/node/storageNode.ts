@@ -1,7 +1,10 @@
 /**
- * A storage node: one process that holds replicas of many groups, with one log, one link to each
- * peer and one clock for all of them. What must hold: after its log stops, the node does nothing
- * more; what it reads from links either is a message of its region or closes the link.
+ * A storage node: one process that holds replicas of many groups, which share one log, one clock
+ * and one connection to each peer.
+ *
+ * Invariants:
+ * - Once its log has stopped, the node does nothing more.
+ * - Any input that is not a valid message from its region closes the connection.
  */
 import type { Configuration } from '../../protocol/membership/state.ts';
 import type { Kept, LogMode } from '../../storage/log/log.ts';
@@ -73,7 +76,7 @@ export class StorageNode {
     this.#space = new SpaceWatch({
       clock: o.clock,
       space: () => this.#storage?.space,
-      announce: (disk) => this.introductions.announceDisk(disk),
+      announce: (disk) => this.handshakes.announceDisk(disk),
       // Where no other leader could be elected, this one keeps serving reads.
       handOver: () => this.#handOver((replica) => canElect(this.#fullGroup(replica))),
       restart: o.restart && ((why) => this.#ended || o.restart?.(why)),
@@ -117,7 +120,7 @@ export class StorageNode {
           doubts: this.#hosting?.doubts,
           clock: this.#o.clock,
           archive: this.#o.archive?.to,
-          owner: this.introductions.terms,
+          owner: this.handshakes.terms,
           others: this.#others,
         }),
       groups: this.#o.region.groups.length,
@@ -127,11 +130,11 @@ export class StorageNode {
       answers: this.#answers,
       admission: this.admission,
       trustClock: () => this.#trustClock(),
-      whyNotWritten: (format) => this.introductions.formats.whyNot(format),
+      whyNotWritten: (format) => this.handshakes.formats.whyNot(format),
       isBusy: () => this.#pace.waiting > waitingMax,
       whyNoWrites: (replica, next) => whyNoWrites(this.entry.id, this.#fullGroup(replica, next)),
       whyNoGrowth: (replica) => {
-        if (this.introductions.low.length === 0) return undefined;
+        if (this.handshakes.low.length === 0) return undefined;
         return whyNoGrowth(this.#fullGroup(replica));
       },
       isLow: () => this.#space.isLow || this.#space.isFull,
@@ -190,7 +193,7 @@ export class StorageNode {
       restart: this.#o.restart,
     });
     const archives = archive !== undefined || region.inMemory;
-    const options = {
+    const hostingOptions = {
       region,
       node,
       storage,
@@ -208,11 +211,11 @@ export class StorageNode {
       ...(damaged !== undefined && { damaged }),
       ...(limits !== undefined && { limits }),
     };
-    this.#hosting = new Hosting(options, this.#replicas);
+    this.#hosting = new Hosting(hostingOptions, this.#replicas);
     await this.#hosting.begin(fresh);
   }
 
-  /** What was sent to other nodes until now may not have come. */
+  /** Notifies the replicas that messages sent so far may have been lost. */
   #mayHaveLost(): void {
     for (const replica of this.#replicas.values()) replica.mayHaveLost();
   }
@@ -232,7 +235,7 @@ export class StorageNode {
     if (this.#ended) return;
     this.#trustClock();
     this.#space.check();
-    // What settling touches again is settled in the same turn.
+    // A replica that becomes dirty again during this loop is flushed in the same turn.
     for (const replica of this.#dirty) {
       replica.settle();
       this.#dirty.delete(replica);
@@ -245,8 +248,8 @@ export class StorageNode {
   }
 
   /**
-   * A lease does not outlive a jump between the clocks: others may have led meanwhile. To be called
-   * before anything that a lease allows.
+   * Gives up leadership after a clock jump, because other nodes may have led meanwhile. Call it
+   * before relying on a lease.
    */
   #trustClock(): void {
     if (!this.#jumps.look()) return;
@@ -256,7 +259,7 @@ export class StorageNode {
 
   async #listen(): Promise<void> {
     const { clock, limits = usualLimits } = this.#o;
-    this.#archiver = archiverOf(this.#o, this.introductions, this.#replicas, (group) =>
+    this.#archiver = archiverOf(this.#o, this.handshakes, this.#replicas, (group) =>
       this.#storage!.itemsOf(group),
     );
     await this.#storage!.space.measure();
@@ -265,11 +268,11 @@ export class StorageNode {
       clock.every(tickMs, () => {
         this.admission.tell();
         this.#space.tick();
-        // What a full disk does not take waits for ever, and says nothing of its pace.
+        // Appends to a full disk wait for ever, which says nothing about its speed.
         if (this.#space.isFull) return;
         if (this.#pace.look(clock.nowMs()))
           this.#handOver(({ state }) => {
-            // Without another storage replica there is nobody to hand over to.
+            // Leadership can be handed over only to another storage replica.
             return state.group.storage.length > 1;
           });
         this.#repairs?.tick();
@@ -284,17 +287,20 @@ export class StorageNode {
     this.#startHeartbeats();
   }
 
-  /** Whoever relies on leases that come for many groups at once looks for himself where they do not. */
+  /**
+   * Wakes all replicas if a batched lease round has stopped arriving, so that each checks its own
+   * leader or lease.
+   */
   #lookForSilence(nowMs: number): void {
     const { suspectMs } = electionTimes(this.#o.region.leaseMs);
     if (!this.#rounds.cease(nowMs - suspectMs + 2 * tickMs)) return;
     for (const replica of this.#replicas.values()) replica.wake();
   }
 
-  /** What no group needs any more leaves the disk. */
+  /** Frees the disk space that no group needs any more. */
   #truncate(): void {
     const { carriedBytes } = this.#hosting!;
-    // Compacting a damaged file would end the whole item store.
+    // Compacting a damaged file would bring down the whole item store.
     if (this.damagedGroups.length === 0)
       this.#storage?.reclaim().catch((error: Error) => this.#stop(error));
     const keptOf = (group: number): Kept => this.#hosting!.keptOf(group);
@@ -306,7 +312,7 @@ export class StorageNode {
     this.#heartbeats = new Heartbeats({
       node: this.#o.node,
       clock,
-      leaseMs: () => this.introductions.leaseMs,
+      leaseMs: () => this.handshakes.leaseMs,
       send: () => {
         // A leader that was suspended claims to lead until the clock is checked.
         this.#trustClock();
@@ -315,7 +321,10 @@ export class StorageNode {
     });
   }
 
-  /** What a node's messages do here now: a disk that is far behind is given no more to write. */
+  /**
+   * Returns the function that delivers peer messages. If the disk is full or far behind, it drops
+   * those that need a write.
+   */
   #taking(): Take {
     this.#trustClock();
     const nowMs = this.#o.clock.nowMs();
@@ -338,24 +347,26 @@ export class StorageNode {
     return this.#replicas;
   }
 
-  /** The last slot of a group that is archived, as the node of its leader knows; else 0. */
+  /** The last archived slot of a group that this node leads, or 0 if unknown. */
   archivedOf(group: number): number {
     const { inMemory } = this.#o.region;
-    // Where nothing is kept anyway nothing has to be archived either.
+    // An in-memory region persists nothing, so truncation need not wait for an archive.
     return this.#archiver?.archivedOf(group) ?? (inMemory ? Infinity : 0);
   }
 
-  /** Undefined before it has begun. */
+  /** Undefined until the node has started. */
   get hosting(): Hosting | undefined {
     return this.#hosting;
   }
 
-  /** Groups that are damaged here, in the log or the items, and not built anew yet. */
+  /**
+   * The groups whose log records or items on this node are damaged and have not been rebuilt yet.
+   */
   get damagedGroups(): readonly number[] {
     return this.#hosting?.damagedGroups ?? [];
   }
 
-  /** What reading the log again has found. */
+  /** The results of log scrubbing. */
   get logFindings(): LogFindings | undefined {
     return this.#storage?.scrubbing.findings;
   }
@@ -364,7 +375,7 @@ export class StorageNode {
     return this.#archiver;
   }
 
-  /** What clients were answered, and how fast. */
+  /** The counts and latencies of client requests. */
   get times(): RequestTimes {
     return this.#requests.times;
   }
@@ -373,8 +384,8 @@ export class StorageNode {
     return this.#o.region.region;
   }
 
-  get introductions(): Introductions {
-    return this.#links.introductions;
+  get handshakes(): Introductions {
+    return this.#links.handshakes;
   }
 
   get connectedPeers(): readonly string[] {
@@ -389,21 +400,21 @@ export class StorageNode {
     return this.#space.isFull ? 'readOnly' : (this.#storage?.mode ?? 'down');
   }
 
-  /** Its disk keeps others waiting: it leads where nobody else does, and only then. */
+  /** Whether the disk is slow. If so, this node leads a group only when no other node does. */
   get slow(): boolean {
     return this.#pace.slow;
   }
 
-  /** Only the reserve is left on its disk. */
+  /** Whether only the reserve is left on the disk. */
   get lowOnSpace(): boolean {
     return this.#space.isLow;
   }
 
-  /** `next`: other members than the current ones. */
+  /** The disk state of a replica's group or, if `next` is given, of that configuration. */
   #fullGroup({ group, state }: Replica, next?: Configuration): FullGroup {
     const nodeOf = (member: string): string => this.#hosting?.nodeOf(group, member) ?? '';
     const { members, storage } = next ?? state.group;
-    const { full, low } = this.introductions;
+    const { full, low } = this.handshakes;
     return { members, storage, nodeOf, full, low };
   }
 
@@ -411,10 +422,10 @@ export class StorageNode {
     for (const replica of this.#replicas.values()) if (mayLeave(replica)) replica.relinquish();
   }
 
-  /** The disk has failed. */
+  /** Shuts down after a fatal error, such as a failed disk. */
   #stop(error: Error): void {
     if (this.#ended) return;
-    // What failed first is told; what fails in closing after it adds nothing.
+    // Only the first error is reported. Errors during the shutdown add nothing to it.
     this.close().catch(() => undefined);
     this.#o.stopped(error);
   }
@@ -426,7 +437,7 @@ export class StorageNode {
     return this.#closing;
   }
 
-  /** Leaders hand over first; then the log is closed. */
+  /** Leaders hand over first, and the log is closed last. */
   async #shutDown(): Promise<void> {
     this.#handOver();
     this.#others?.tell();

@@ -1,4 +1,4 @@
-/** What a storage node is started with. */
+/** The options with which a storage node is started. */
 import type { Engine } from '../../storage/items/itemStore.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { Disk } from '../../world/disk.ts';
@@ -12,25 +12,28 @@ export interface StorageNodeOptions {
   readonly region: RegionConfig;
   readonly node: string;
   readonly disk: Disk;
-  /** The region begins, and this node with it: an empty log has lost nothing. */
+  /** This node is starting as part of a new region, so an empty log has lost nothing. */
   readonly fresh: boolean;
-  /** Where the items lie; undefined: in memory. */
+  /** The item store's directory. If undefined, items are held in memory. */
   readonly itemsFolder: string | undefined;
-  /** See nodeStorage.ts. */
+  /** Overrides how the item store's engine is opened. The simulator uses this. */
   readonly engine?: () => Promise<Engine>;
   readonly wire: Wire;
   readonly clock: Clock;
-  /** Milliseconds of the wall clock, which goes on where the machine is suspended. */
+  /** The wall clock in milliseconds, which keeps running while the machine is suspended. */
   readonly wallMs?: () => number;
-  /** The clocks disagreed, and leaders gave their leases up. */
+  /** Called after a clock jump has made this node's leaders give up their leases. */
   readonly jumped?: () => void;
-  /** The log has failed, or the disk: the node is of no use any more. */
+  /** Called when the log or the disk has failed, and the node has stopped. */
   readonly stopped: (error: Error) => void;
-  /** Asks to be closed and started again, to resume after a full disk or to read a repaired log. */
+  /**
+   * Asks the caller to close and restart the node, to resume after a full disk or to read a
+   * repaired log.
+   */
   readonly restart?: (why: string) => void;
-  /** Items of a group are not as they were written: see `damaged` of hosting.ts. */
+  /** Called once for each group whose items are found to be damaged. */
   readonly damaged?: (group: number, error: Error) => void;
-  /** Another node's config or data are others than they should be: see introductions.ts. */
+  /** Called once for each peer whose config or data is incompatible. */
   readonly refused?: (why: string) => void;
   readonly trace?: RegionTrace;
   readonly archive?: Archiving;

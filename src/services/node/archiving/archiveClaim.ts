@@ -1,8 +1,10 @@
 /**
- * Whether an archive is this region's. It says so itself, by the region and its history; and what it
- * holds last of a group has to be what the group chose there, since the nodes' data may be older than
- * their archive. What must hold: nothing is added to the archive of another region or history, and
- * nothing counts as archived there, so that no log is cut for it.
+ * Checks that an archive belongs to this region. The archive's owner record must name this region
+ * and its history ID. The last entries archived for a group must also match what the group chose,
+ * because the nodes' data may be older than the archive.
+ *
+ * Invariant: the node adds nothing to the archive of another region or history, and counts nothing
+ * in it as archived, so no log is truncated on its account.
  */
 import { sameCommand } from '../../../protocol/replication/commandLog.ts';
 import type { Command } from '../../../protocol/replication/commandLog.ts';
@@ -13,7 +15,7 @@ import type { Clock, Timer } from '../../../world/clock.ts';
 import { commandOf } from './archivedCommand.ts';
 import type { ArchivedReplica } from './archivedReplica.ts';
 
-/** The archive is not this region's, as far as can be told. */
+/** The archive belongs to another region, or cannot be shown to belong to this one. */
 export class ForeignArchive extends Error {
   override readonly name = 'ForeignArchive';
 }
@@ -21,19 +23,22 @@ export class ForeignArchive extends Error {
 export interface ArchiveClaimOptions {
   readonly archive: Archive;
   readonly clock: Clock;
-  /** Where it is, as the config names it. */
+  /** The archive's location, as given in the config. */
   readonly where: string;
-  /** Of this region; the history is '' as long as it is not known. */
+  /** This region's identity. Its history ID is '' until the node has learned it. */
   readonly owner: () => ArchiveOwner;
   readonly replicas: ReadonlyMap<number, ArchivedReplica>;
-  /** It was found to be another region's before anything had to be archived. */
+  /**
+   * Called when the periodic check finds a foreign archive, even if there is nothing to archive
+   * yet.
+   */
   readonly foreign: (error: ForeignArchive) => void;
-  /** The region begins with this process, so an empty archive has lost nothing. */
+  /** This process bootstraps the region, so an empty archive has lost nothing. */
   readonly fresh?: boolean;
   readonly wallMs?: () => number;
 }
 
-/** Once a node has begun, and again and again, it is looked whose the archive is. */
+/** Ownership is checked this long after startup, and then periodically. */
 const firstLookMs = 5_000;
 const ownerMs = 60_000;
 const settleMs = 1_000;
@@ -58,7 +63,7 @@ export class ArchiveClaim {
     this.#timer = o.clock.after(firstLookMs, () => this.#look());
   }
 
-  /** Why nothing can be archived there, also where nothing has to be yet. */
+  /** The result of the periodic check: why nothing can be archived, or undefined. */
   get fault(): Error | undefined {
     return this.#fault;
   }
@@ -66,7 +71,8 @@ export class ArchiveClaim {
   #look(): void {
     const looked = (error?: unknown): void => {
       if (this.#closed) return;
-      // A store that does not answer now is told where something is to be archived.
+      // Other errors, such as an unreachable store, are reported when there is something to
+      // archive.
       const fault = error instanceof ForeignArchive ? error : undefined;
       if (fault !== undefined && this.#fault === undefined) this.#o.foreign(fault);
       this.#fault = fault;
@@ -81,7 +87,10 @@ export class ArchiveClaim {
     this.#timer.cancel();
   }
 
-  /** Throws where the archive is another region's; tells whether it is this one's. */
+  /**
+   * Returns true if the archive is this region's and false if it has no owner. Throws if it is
+   * another region's.
+   */
   async isOwned(): Promise<boolean> {
     const { archive, where, owner: own } = this.#o;
     const [owner, ours] = [await archive.owner(), own()];
@@ -105,18 +114,21 @@ export class ArchiveClaim {
   }
 
   /**
-   * The last slot that the archive lists of a group that is led here, all of them being this
-   * region's; undefined: it is led here no more.
+   * Returns the last archived slot of a group, after checking that the archive is this region's.
+   * Returns undefined if this node no longer leads the group.
    */
   async through(group: number): Promise<number | undefined> {
     const { archive } = this.#o;
     let through = await archive.through(group);
-    // Another group's first claim may succeed meanwhile, which is no sign of a loss.
+    // Read before the check, because another group may claim the archive meanwhile, which does not
+    // indicate a loss.
     const wasOwned = this.#wasOwned;
-    // Read second, so that an archive that was emptied meanwhile is not taken for an owned one.
+    // Checked after reading the slot, so that an archive that was emptied meanwhile does not count
+    // as owned.
     const isOwned = await this.isOwned();
     if (!isOwned) {
-      // A node that has restarted since the loss knows its own segments only by their contents.
+      // A node that has restarted since the loss can recognize its own segments only by their
+      // contents.
       await archive.removeLeftovers(async () => wasOwned || this.#isAnySame());
       through = await archive.through(group);
     }
@@ -126,12 +138,13 @@ export class ArchiveClaim {
     return through;
   }
 
-  /** An archive without an owner becomes this region's where it is empty, or agrees with the logs. */
+  /** Claims an archive that has no owner, provided that it is empty or agrees with the logs. */
   async #own(isSame: boolean, wasOwned: boolean): Promise<void> {
     const { archive, clock, where, owner, fresh, wallMs } = this.#o;
     const ours = owner();
     if (ours.history === '') {
-      // As it was before there were owners: what a group itself has archived is its own.
+      // Without a history ID, behave as versions without owner records did: trust a matching
+      // archive.
       if (isSame) return;
       throw new ForeignArchive(this.#unnamed);
     }
@@ -146,11 +159,13 @@ export class ArchiveClaim {
     const record: ArchiveOwner = {
       ...ours,
       ...(isLate && { sinceMs: wallMs() }),
-      // Only an archive that had data before it ever had an owner can predate marks.
+      // Completeness marks are optional only in an archive that had data before it ever had an
+      // owner.
       ...((isEmpty || wasOwned) && { needsMarks: true }),
     };
     if (!(await this.isOwned())) await archive.own(record);
-    // Another region may have found it empty at the same time: the last one that wrote has it.
+    // Another region may have found the archive empty at the same time. The last writer wins, so
+    // check again.
     await sleep(clock, settleMs);
     await this.isOwned();
   }
@@ -163,7 +178,10 @@ export class ArchiveClaim {
     return false;
   }
 
-  /** Whether what is archived last is what the group chose; throws where that is something else. */
+  /**
+   * Whether the last archived entries are known to be those that the group chose. Throws if they
+   * differ.
+   */
   async #isSame(group: number, through: number): Promise<boolean> {
     if (this.#compared.has(group)) return true;
     const { archive, replicas } = this.#o;
@@ -171,7 +189,7 @@ export class ArchiveClaim {
     if (replica === undefined) return false;
     const { commit } = replica.state;
     if (through > commit) {
-      // Who follows may know less than its leader.
+      // A follower's commit index may lag behind its leader's.
       if (!replica.serving) return false;
       const why = `it ends at slot ${through}, but the group has chosen ${commit} slots`;
       throw new ForeignArchive(this.#another(group, why));
@@ -201,19 +219,23 @@ export class ArchiveClaim {
   }
 }
 
-/** Whether a command was chosen in its slot; undefined: that tells nothing, or nobody knows. */
+/**
+ * Whether `command` was chosen in `slot`. Undefined if the comparison would prove nothing, or the
+ * replica no longer knows.
+ */
 function isChosen(
   { state: { log }, calls }: ArchivedReplica,
   slot: number,
   command: Command | undefined,
 ): boolean | undefined {
-  // Barriers are the same in all histories.
+  // No-ops look the same in every history.
   if (command === undefined || command.kind === 'noop') return undefined;
   if (slot > log.base) return sameCommand(log.at(slot), command);
   if (command.kind !== 'write' || calls === undefined) return undefined;
   const { tokens } = calls;
   const known = tokens.slotOf(command.call);
   if (known !== undefined) return known === slot;
-  // The oldest are forgotten.
+  // The deduplication table evicts its oldest tokens, so a missing token counts only if older ones
+  // remain.
   return tokens.through(slot).length > 0 ? false : undefined;
 }

@@ -1,32 +1,38 @@
 /**
- * How fast a node archives: evenly, and as fast as what waits asks for. What must hold: the more
- * waits, the less it rests, so that what waits stays within a few seconds of what is written; the
- * pieces of all groups share one pace, however many are due together.
+ * Paces a node's archiving, so that it runs evenly at the rate that the backlog requires.
+ *
+ * Invariants:
+ * - The larger the backlog, the shorter the pauses, so archiving stays within a few seconds of the
+ *   writes.
+ * - All groups share one pace, however many of them are due at once.
  */
 import type { Clock } from '../../../world/clock.ts';
 
-/** What waits to be archived is archived in about this time, whatever there is of it. */
+/** The backlog is cleared in about this time, whatever its size. */
 export const spreadMs = 4_000;
-/** Each byte is put together, summed and compared, one after the other. */
+/** Each byte is handled three times: it is encoded, checksummed and compared. */
 const passes = 3;
-/** A rest after one piece: what is little needs no longer. */
+/** The longest pause after one chunk. A small backlog need not be spread further. */
 const restMsMax = 50;
-/** A process that got no time makes up for so much of it. */
+/** A process that was starved of CPU catches up on at most this much lost time. */
 const behindMsMax = 200;
-/** What is taken in one turn where it makes up for something: a millisecond of work. */
+/** The bytes handled per event loop turn while catching up, which take about a millisecond. */
 const turnBytesMax = 256 << 10;
 
 interface ArchivePaceOptions {
   readonly clock: Clock;
-  /** What waits to be archived, about. */
+  /** The approximate size of the backlog. */
   readonly waitingBytes: () => number;
-  /** Somebody waits for it, or the node ends: there is no rest. */
+  /** Whether to skip pauses, because a caller is waiting or the node is shutting down. */
   readonly isUrgent: () => boolean;
 }
 
 export class ArchivePace {
   readonly #o: ArchivePaceOptions;
-  /** When the next piece may begin; the rests of short pieces add up to whole milliseconds. */
+  /**
+   * When the next chunk may start. It is fractional, so that short pauses add up to whole
+   * milliseconds.
+   */
   #nextMs = 0;
   #takenBytes = 0;
 
@@ -34,11 +40,11 @@ export class ArchivePace {
     this.#o = o;
   }
 
-  /** Resolves when the next piece may be taken, after one of so many bytes. */
+  /** Call this after handling a chunk of `bytes`. It resolves when the next chunk may start. */
   turn(bytes: number): Promise<void> {
     const { clock, waitingBytes, isUrgent } = this.#o;
     const nowMs = clock.nowMs();
-    // A last piece may be empty, and nothing wait.
+    // The last chunk and the backlog may both be empty, so avoid dividing by zero.
     const wholeMs = (spreadMs * bytes) / Math.max(1, bytes, waitingBytes());
     const restMs = Math.min(restMsMax, wholeMs / passes);
     const behindMs = nowMs - behindMsMax;

@@ -1,4 +1,4 @@
-/** The object store that a region's config names. */
+/** Opens the object store that a region's config names as its archive. */
 import { directoryStore } from '../../../storage/archive/directoryStore.ts';
 import type { ObjectStore } from '../../../storage/archive/objectStore.ts';
 import type { ArchiveConfig } from '../../region/regionConfig.ts';
@@ -9,7 +9,7 @@ export async function archiveStore(config: ArchiveConfig): Promise<ObjectStore> 
   return s3Store(config);
 }
 
-/** Where it is, for who has to look there. */
+/** The archive's location, for messages to operators. */
 export function placeOf(config: ArchiveConfig | undefined): string {
   if (config?.kind !== 's3') return config?.path ?? 'the store of this node';
   return `s3://${config.bucket}/${config.prefix}`;

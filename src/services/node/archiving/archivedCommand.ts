@@ -1,4 +1,4 @@
-/** What a group chose in a slot, as the archive keeps it. */
+/** Converts between a group's chosen commands and archive entries. */
 import type { Command } from '../../../protocol/replication/commandLog.ts';
 import type { ArchivedEntry } from '../../../storage/archive/archiveSegment.ts';
 import type { ItemWrite } from '../../../storage/items/itemStore.ts';
@@ -6,7 +6,10 @@ import { checksum } from '../../../storage/log/record.ts';
 import { ByteReader, ByteWriter } from '../../../world/bytes.ts';
 import { readCommand, writeCommand } from '../../replica/commandCodec.ts';
 
-/** The kind of an entry whose body is a command of commandCodec.ts; it stands in files. */
+/**
+ * The kind of an entry whose body is encoded by src/services/replica/commandCodec.ts. This value is
+ * persisted.
+ */
 const archivedCommand = 1;
 
 const writer = new ByteWriter();
@@ -17,12 +20,15 @@ export function entryOf(slot: number, command: Command): ArchivedEntry {
   return { slot, kind: archivedCommand, body, sum: checksum(body) };
 }
 
-/** Undefined: of a kind that this version does not know. */
+/** Returns undefined for an entry of a kind that this version does not know. */
 export function commandOf({ kind, body }: ArchivedEntry): Command | undefined {
   return kind === archivedCommand ? readCommand(new ByteReader(body)) : undefined;
 }
 
-/** What an archived command does to the items: of its own, beside what replicas do (items.ts). */
+/**
+ * The item writes of an archived command. This is deliberately independent of the code with which
+ * replicas apply commands (src/services/replica/items.ts).
+ */
 export function writesOf(entry: ArchivedEntry): readonly ItemWrite[] {
   const command = commandOf(entry);
   if (command === undefined) {

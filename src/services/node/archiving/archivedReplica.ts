@@ -1,40 +1,47 @@
-/** What the archiver sees of a replica, and how much of its log waits to be archived. */
+/**
+ * The archiver's view of a replica, and estimates of how much of its log remains to be archived.
+ */
 import type { Command, CommandLog } from '../../../protocol/replication/commandLog.ts';
 import type { Tokens } from '../../replica/tokens.ts';
 
-/** What the archiver sees of a replica. */
+/** The parts of a replica that the archiver reads. */
 export interface ArchivedReplica {
   readonly serving: boolean;
   readonly state: { readonly phase: string; readonly commit: number; readonly log: CommandLog };
-  /** Of writes whose slots were dropped. */
+  /** The deduplication table, which still identifies writes whose slots were truncated. */
   readonly calls?: { readonly tokens: Pick<Tokens, 'slotOf' | 'through'> };
 }
 
-/** What an entry costs beside its texts. */
+/** The overhead of an entry, in addition to its keys and values. */
 export const entryBytes = 32;
 
-/** Of one group, while this node leads it. */
+/** The archiving progress of one group, while this node leads it. */
 export interface Progress {
-  /** The last slot that the archive lists; undefined until it was asked. */
+  /** The last archived slot. Undefined until it has been read from the archive. */
   through: number | undefined;
-  /** Chosen slots that were measured, and how large they and what waits before them are. */
+  /**
+   * `seen` is the last chosen slot that was measured, and `bytes` the size of the backlog up to it.
+   */
   seen: number;
   bytes: number;
-  /** Since when something waits to be archived. */
+  /** When the backlog became non-empty. */
   sinceMs: number;
-  /** When barriers are archived that no write has followed. */
+  /** When to archive a backlog that consists only of no-ops. */
   barriersMs?: number | undefined;
   pauseMs: number;
   notBeforeMs: number;
   queued: boolean;
-  /** `through` is to be read from the archive again, which may have lost it. */
+  /** `through` must be read again, because the archive may have lost slots. */
   isUnchecked?: boolean;
-  /** Why it came to nothing last. */
+  /** The error of the last attempt, if it failed. */
   failed: Error | undefined;
   waiters: ((through: number) => void)[];
 }
 
-/** A leader's barrier counts nothing: a group that only elects is in no hurry. */
+/**
+ * The approximate size of a command. A new leader's no-op counts as 0, so that elections alone do
+ * not trigger archiving.
+ */
 export function sizeOf(command: Command): number {
   if (command.kind === 'noop') return 0;
   if (command.kind !== 'write') return entryBytes;
@@ -42,14 +49,17 @@ export function sizeOf(command: Command): number {
   return texts.reduce((bytes, text) => bytes + text.length, entryBytes + command.call.length);
 }
 
-/** Whether nothing but barriers stands in the slots after one. */
+/** Whether the slots in (after, upTo] hold only no-ops. */
 export function isEmpty(log: CommandLog | undefined, after: number, upTo: number): boolean {
   if (log === undefined || after < log.base) return false;
   for (let slot = after + 1; slot <= upTo; slot += 1) if (sizeOf(log.at(slot)) > 0) return false;
   return true;
 }
 
-/** What waits of a group, about: what is not measured yet counts as what is. */
+/**
+ * Estimates a group's backlog, assuming that unmeasured slots have the same average size as
+ * measured ones.
+ */
 export function waitingBytes(
   { through, seen, bytes }: Progress,
   { state }: ArchivedReplica,

@@ -1,8 +1,11 @@
 /**
- * Archives what the groups of a node have chosen: the replica that leads a group adds what the
- * archive does not list yet, in segments, cut by size or age. What must hold: only what is chosen is
- * archived, in order; a store that fails delays it and nothing else. Two replicas that both believe
- * to lead do no harm: both archive the same entries (see storage/archive/archive.ts).
+ * Archives the chosen entries of the groups that this node leads, in segments cut by size or age.
+ *
+ * Invariants:
+ * - Only chosen entries are archived, and in order.
+ * - A failing store delays archiving and nothing else.
+ * - Two replicas that both believe they lead do no harm, because they archive the same entries (see
+ *   src/storage/archive/archive.ts).
  *
  * Leaders archive chosen entries every 4 MB or five seconds, retrying with backoff up to a minute.
  * A node uploads four small segments at once, or one large one, so a slow store produces larger
@@ -27,38 +30,42 @@ import { usualLimits } from '../../replica/limits.ts';
 
 interface ArchiverOptions extends KeepingOptions {
   readonly archive: Archive;
-  /** Whether it is this region's archive; undefined: nobody else has it. */
+  /** Checks that the archive is this region's. Undefined if no other region can share it. */
   readonly claim?: ArchiveClaim;
   readonly replicas: ReadonlyMap<number, ArchivedReplica>;
-  /** Undefined: no group ever splits. */
+  /** Gives access to a group's items. Undefined if groups never split. */
   readonly itemsOf?: (group: number) => ChildItems;
-  /** The archive lists more of this group than before, or was asked about it. */
+  /** Called after each attempt to archive a group, since its archived slot may have advanced. */
   readonly listed?: (group: number) => void;
-  /** The first failure of a store that worked until then, and undefined when it works again. */
+  /** Called with the error when the store starts failing, and with undefined when it recovers. */
   readonly failing: (error: Error | undefined) => void;
-  /** The store is silent, and why that counts as failing. */
+  /** Returns an error while the store is not responding, which counts as failing. */
   readonly stalled?: () => Error | undefined;
   readonly enoughBytes?: number;
 }
 
-/** What waits is archived when it is so large, or so old. */
+/** A group's backlog is archived once it reaches this size or this age. */
 export const { archiveBytes: segmentBytesEnough } = usualLimits;
 export const segmentAgeMs = 5_000;
 /**
- * Barriers of new leaders wait so long for a write to go with. Not for ever: what is not archived keeps its file in
- * the log of the node, and all later files of all groups with it.
+ * How long a new leader's no-op waits for a write to share a segment with. The wait is bounded,
+ * because an unarchived entry pins its file in the node's log, and with it all later files of all
+ * groups.
  */
 export const barrierAgeMs = 30_000;
 const segmentBytesMax = 2 * segmentBytesEnough;
 const sweepMs = 500;
-/** Segments that are written at once: each is held in memory a few times. */
+/** The number of segments uploaded at once. Each is held in memory several times. */
 const jobsMax = 4;
-/** Of groups whose segments have more together only one is worked on: they wait for the disk anyway. */
+/**
+ * Segments are uploaded concurrently only up to this total size. Larger ones would wait for the
+ * disk anyway.
+ */
 const togetherBytesMax = 1 << 20;
 const pauseMs = 1_000;
 const pauseMsMax = 60_000;
 
-/** What is archived is behind what this replica has dropped of its log. */
+/** The archive ends before the first slot that is still in this replica's log. */
 class ArchiveBehind extends Error {
   override readonly name = 'ArchiveBehind';
 }
@@ -66,9 +73,11 @@ class ArchiveBehind extends Error {
 export class Archiver {
   readonly #o: ArchiverOptions;
   readonly #groups = new Map<number, Progress>();
-  /** Groups that may have something to archive; of the others all that is chosen is listed. */
+  /**
+   * Groups that may have something to archive. All other groups are fully archived, or deferred.
+   */
   readonly #open = new Set<number>();
-  /** But for those that have barriers alone: until when each of these is left alone. */
+  /** Groups whose backlog holds only no-ops, with the time until which each is deferred. */
   readonly #resting = new Map<number, number>();
   readonly #queue: number[] = [];
   readonly #running = new Set<Promise<void>>();
@@ -97,7 +106,7 @@ export class Archiver {
     });
   }
 
-  /** The last slot of a group that the archive lists and this node, leading, knows of; else 0. */
+  /** The last archived slot of a group that this node leads, or 0 if unknown. */
   archivedOf(group: number): number {
     return this.#groups.get(group)?.through ?? 0;
   }
@@ -106,28 +115,31 @@ export class Archiver {
     return this.#o.archive;
   }
 
-  /** Slots that this node has archived since it began. */
+  /** The number of slots that this node has archived since startup. */
   get slots(): number {
     return this.#slots;
   }
 
-  /** Why the store takes nothing of a group that is led here; undefined: it works, as far as is known. */
+  /** Why archiving fails for a group that this node leads, or undefined if no failure is known. */
   get failing(): Error | undefined {
     for (const { failed } of this.#groups.values()) if (failed !== undefined) return failed;
     return this.#o.claim?.fault ?? this.#o.stalled?.();
   }
 
-  /** Attempts that failed since the start, each to be made again. */
+  /** The number of failed attempts since startup. Each one is retried. */
   get failures(): number {
     return this.#failures;
   }
 
-  /** How long ago the store did what it was asked to, or the node began. */
+  /** The time since the last successful attempt, or since startup. */
   get sinceWorkedMs(): number {
     return this.#o.clock.nowMs() - this.#workedMs;
   }
 
-  /** Chosen slots of groups that this node leads and that have something to archive. */
+  /**
+   * The number of chosen slots that are not archived yet, in groups that this node leads and that
+   * have a backlog.
+   */
   get lag(): number {
     let lag = 0;
     for (const [group, { through, bytes }] of this.#groups) {
@@ -138,14 +150,15 @@ export class Archiver {
     return lag;
   }
 
-  /** A replica has come to lead, or leads no more, or knows more of its log to be chosen. */
+  /** Call this when a replica gains or loses leadership, or its commit index advances. */
   changed(group: number): void {
     this.#open.add(group);
-    // Before any client hears of it, so that the times of different groups follow cause and effect.
+    // Record the time before any client gets a reply, so that the times of different groups respect
+    // causality.
     this.#mark(group, this.#o.replicas.get(group));
   }
 
-  /** Archives what is chosen of a group now; gives how far the archive lists it then. */
+  /** Archives a group's chosen entries now, and resolves to its last archived slot. */
   request(group: number): Promise<number> {
     return new Promise((done) => {
       this.#open.add(group);
@@ -174,7 +187,7 @@ export class Archiver {
         waiters: [],
       };
       this.#groups.set(group, progress);
-      // One that waited for its turn may be led here no more: the next sweep sees to that.
+      // This node may have stopped leading the group while it was queued. The next sweep cleans up.
       this.#open.add(group);
     }
     return progress;
@@ -222,7 +235,10 @@ export class Archiver {
     }
   }
 
-  /** The sooner it begins, the less of its time is in no archive: see childArchive.ts. */
+  /**
+   * Whether the group is a split's child with no archive yet. It is archived at once, to shorten
+   * the period that cannot be restored: see src/services/node/archiving/childArchive.ts.
+   */
   #isNew(group: number, { through }: Progress, { state }: ArchivedReplica): boolean {
     const { base } = this.#o.itemsOf?.(group).range ?? {};
     return through === undefined && base !== undefined && base === state.log.base;
@@ -238,7 +254,10 @@ export class Archiver {
     return progress.bytes >= enoughBytes || nowMs - progress.sinceMs >= segmentAgeMs;
   }
 
-  /** What was measured is listed, and more waits: the pace is to know how much. */
+  /**
+   * Measures again once a running job has archived everything measured so far, so that the pacer
+   * knows the remaining backlog.
+   */
   #measureOn(progress: Progress, { state }: ArchivedReplica): void {
     const { queued, through, seen } = progress;
     if (!queued || through === undefined || seen > through || state.commit <= through) return;
@@ -249,7 +268,7 @@ export class Archiver {
 
   #measure(progress: Progress, { commit, log }: ArchivedReplica['state']): void {
     for (let slot = Math.max(progress.seen, log.base) + 1; slot <= commit; slot += 1) {
-      // What is old enough or large enough already needs no further measuring.
+      // A backlog that already fills a segment needs no further measuring.
       if (progress.bytes >= segmentBytesEnough) break;
       progress.bytes += sizeOf(log.at(slot));
       progress.seen = slot;
@@ -291,7 +310,7 @@ export class Archiver {
     } catch (error) {
       progress.pauseMs = Math.min(pauseMsMax, Math.max(pauseMs, 2 * progress.pauseMs));
       progress.notBeforeMs = this.#o.clock.nowMs() + progress.pauseMs;
-      // It may have been listed all the same.
+      // The upload may have succeeded despite the error.
       progress.through = undefined;
       this.#failures += 1;
       progress.failed = error as Error;
@@ -303,7 +322,7 @@ export class Archiver {
     this.#o.listed?.(group);
   }
 
-  /** Whoever asked is told how far it has come, also where it failed. */
+  /** Gives waiting callers the last archived slot, also after a failure. */
   #settle(progress: Progress): void {
     const { waiters, through = 0 } = progress;
     progress.waiters = [];
@@ -322,7 +341,7 @@ export class Archiver {
     const mayWait =
       progress.waiters.length === 0 && this.#o.clock.nowMs() < (progress.barriersMs ?? Infinity);
     if (mayWait && isEmpty(now, progress.through, upTo)) {
-      // What was measured is what another leader had archived.
+      // The measured entries had already been archived by another leader.
       progress.seen = progress.through;
       progress.bytes = 0;
       return;
@@ -334,9 +353,10 @@ export class Archiver {
       const after = progress.through;
       const segment = nextSegment(state, { after, upTo, bytesMax: segmentBytesMax });
       if (segment === undefined) {
-        // A replica that has replaced the leader's here may not know these slots to be chosen.
+        // The leader's replica may have been replaced by one that does not know these slots to be
+        // chosen.
         if (progress.through >= log.base) return;
-        // Another leader may have archived since, and dropped what it archived.
+        // Another leader may have archived these slots meanwhile, and had the log truncated.
         progress.through = await this.#reaching(group, log.base, progress);
         continue;
       }
@@ -347,7 +367,8 @@ export class Archiver {
         marks: this.#marks.upTo(group, { slot: after + entries.length, atMs: this.#o.wallMs() }),
         ...this.#keeping.from(group),
       });
-      // Another one that archives the group may have listed less; what is there counts.
+      // A concurrent archiver of this group may have listed fewer slots. The archive's own answer
+      // counts.
       if (progress.through <= after) progress.through = await archive.through(group);
       if (progress.through <= after)
         throw new Error(`group ${group}: the archive is not accepting writes`);
@@ -359,7 +380,9 @@ export class Archiver {
     progress.sinceMs = this.#o.clock.nowMs();
   }
 
-  /** Undefined: the group is led here no more. */
+  /**
+   * Reads the group's last archived slot. Returns undefined if this node no longer leads the group.
+   */
   async #through(group: number): Promise<number | undefined> {
     const { archive, claim, itemsOf } = this.#o;
     const through = await (claim ?? archive).through(group);
@@ -367,7 +390,10 @@ export class Archiver {
     return childBegins(archive.snapshots(group), itemsOf(group), this.#o.wallMs);
   }
 
-  /** How far the archive goes, at least to `base`. A loss is reported once, and repaired on the retry. */
+  /**
+   * Returns the last archived slot, which is at least `base`. If the archive has lost slots, the
+   * first call throws, so that the loss is reported, and the retry repairs it.
+   */
   async #reaching(group: number, base: number, { failed }: Progress): Promise<number> {
     const { archive, itemsOf, wallMs } = this.#o;
     const through = await archive.lastHeld(group);
@@ -381,12 +407,12 @@ export class Archiver {
     );
   }
 
-  /** Resolves when nothing waits to be archived any more of what was due. */
+  /** Resolves when all work that was due has finished. */
   async idle(): Promise<void> {
     while (this.#running.size > 0) await Promise.all(this.#running);
   }
 
-  /** What is under way ends, done or not; nothing is begun any more. */
+  /** Aborts running jobs and starts no new ones. */
   async close(): Promise<void> {
     this.#ended = true;
     this.#timer.cancel();

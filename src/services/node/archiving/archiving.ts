@@ -1,4 +1,4 @@
-/** A node's archiver, where it has an archive: see archiver.ts and archiveClaim.ts. */
+/** Creates the archiver of a node whose region has an archive. */
 import type { Archive } from '../../../storage/archive/archive.ts';
 import type { Clock } from '../../../world/clock.ts';
 import { ArchiveClaim } from './archiveClaim.ts';
@@ -11,17 +11,22 @@ import type { Limits } from '../../replica/limits.ts';
 import type { Replica } from '../../replica/replica.ts';
 
 const dayMs = 86_400_000;
-/** So many days back a region can be restored, unless its config says otherwise. */
+/** How many days back a region can be restored, unless its config says otherwise. */
 export const usualBackupDays = 35;
 
-/** Where the groups' logs are archived. */
+/** The archive to which the groups' logs are written, and its callbacks. */
 export interface Archiving {
   readonly to: Archive;
-  /** It began to fail, or works again. */
+  /** Called with the error when archiving starts failing, and with undefined when it recovers. */
   readonly failing: (error: Error | undefined) => void;
-  /** See watchedStore.ts. */
+  /**
+   * Returns an error while the store is not responding: see src/storage/archive/watchedStore.ts.
+   */
   readonly stalled?: () => Error | undefined;
-  /** See keeping.ts. */
+  /**
+   * The wall-clock time that the region's nodes agree on: see
+   * src/services/node/archiving/keeping.ts.
+   */
   readonly regionMs?: () => Promise<number>;
 }
 
@@ -36,14 +41,14 @@ export interface ArchivingNode {
 
 export function archiverOf(
   { region, clock, archive, wallMs = clock.nowMs, limits, fresh = false }: ArchivingNode,
-  introductions: Introductions,
+  handshakes: Introductions,
   replicas: ReadonlyMap<number, Replica>,
   itemsOf: (group: number) => ChildItems,
 ): Archiver | undefined {
   if (archive === undefined) return undefined;
   const { to, failing, stalled, regionMs } = archive;
   const of = { archive: to, clock, replicas };
-  const owner = () => introductions.terms;
+  const owner = () => handshakes.terms;
   const where = placeOf(region.archive);
   const claim = new ArchiveClaim({ ...of, where, owner, foreign: failing, fresh, wallMs });
   const keepMs = (region.backupDays ?? usualBackupDays) * dayMs;

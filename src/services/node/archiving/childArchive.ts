@@ -1,6 +1,8 @@
 /**
- * How the archive of a group begins that split from another one: with its items, as its leader has them then.
- * What must hold: nothing of its log is listed before these are there; what was before is its parent's.
+ * Starts the archive of a group that was created by a split, with a snapshot of its leader's items.
+ *
+ * Invariant: none of the child's log is archived before that snapshot. Its earlier history is in
+ * its parent's archive.
  */
 import type { Mark } from '../../../storage/archive/archiveManifest.ts';
 import type { ArchiveSnapshots } from '../../../storage/archive/archiveSnapshots.ts';
@@ -8,7 +10,10 @@ import type { Items } from '../../replica/items.ts';
 
 export type ChildItems = Pick<Items, 'range' | 'snapshot'>;
 
-/** Gives the slot after which its log is listed; 0: it did not split from another one. */
+/**
+ * Returns the slot after which the child's log is archived, or 0 if the group was not created by a
+ * split.
+ */
 export async function childBegins(
   archived: ArchiveSnapshots,
   items: ChildItems,
@@ -20,7 +25,7 @@ export async function childBegins(
   return last ?? (await addFirstSnapshot(archived, { items, base, wallMs })).slot;
 }
 
-/** The items as they are now, which must include the slots up to `base`. */
+/** Archives a snapshot of the current items, which must include the slots up to `base`. */
 export async function addFirstSnapshot(
   archived: ArchiveSnapshots,
   o: { readonly items: ChildItems; readonly base: number; readonly wallMs: () => number },

@@ -1,20 +1,31 @@
 /**
- * When the slots of a node's groups were known to be chosen. Followers note it too: whoever leads next archives
- * what its predecessor did not. What must hold: no slot is said to have been chosen earlier than it was, nor
- * earlier than one before it.
+ * Records when the slots of a node's groups were known to be chosen. Followers record this too,
+ * because the next leader archives what its predecessor did not.
+ *
+ * Invariant: a slot's recorded time is never earlier than the time it was chosen, nor than that of
+ * an earlier slot.
  */
 import type { Mark } from '../../../storage/archive/archiveManifest.ts';
 
-/** Of slots that the log has dropped: their segment may have been written, and not been listed with its times. */
+/**
+ * How many marks are retained for truncated slots, whose segment may have been written but not yet
+ * listed with its times.
+ */
 const droppedMax = 32;
 
-/** One mark is kept for each half second of the wall clock, so a whole second cuts all groups alike. */
+/**
+ * One mark is retained per half second of wall-clock time, so that a whole second is a consistent
+ * cut across all groups.
+ */
 const periodOf = ({ atMs }: Mark): number => Math.ceil(atMs / 500);
 
 export class ChosenMarks {
   readonly #groups = new Map<number, Mark[]>();
 
-  /** The slots up to one are chosen now, by the wall clock, which may be set back. `base`: of the group's log. */
+  /**
+   * Records that all slots up to `slot` are chosen at `atMs`, by a wall clock that may be set back.
+   * `base` is the slot after which the group's log starts.
+   */
   note(group: number, { slot, atMs }: Mark, base = 0): void {
     const marks = this.#groups.get(group) ?? [];
     const last = marks.at(-1);
@@ -26,7 +37,10 @@ export class ChosenMarks {
     marks.splice(0, marks.findIndex((mark) => mark.slot > base) - droppedMax);
   }
 
-  /** Those up to a slot that is archived now. They stay: that may fail. */
+  /**
+   * The marks up to a slot that is about to be archived. They are retained, because archiving may
+   * fail.
+   */
   upTo(group: number, last: Mark): readonly Mark[] {
     this.note(group, last);
     const marks = this.#groups.get(group)!;

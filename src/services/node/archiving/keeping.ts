@@ -1,4 +1,7 @@
-/** For how long the archive is kept: now and then what is older is to be listed no more. */
+/**
+ * The archive's retention period. About once an hour per group, older data is removed from the
+ * manifest.
+ */
 import type { KeepFrom } from '../../../storage/archive/archive.ts';
 import type { Clock } from '../../../world/clock.ts';
 
@@ -6,11 +9,14 @@ const everyMs = 3_600_000;
 
 export interface KeepingOptions {
   readonly clock: Clock;
-  /** Of the wall clock: the archive tells when something was chosen. */
+  /** The wall clock, by which the archive records when entries were chosen. */
   readonly wallMs: () => number;
-  /** See requests/regionTime.ts. Undefined: no other machine is asked. */
+  /**
+   * The time that the region's nodes agree on: see src/services/requests/regionTime.ts. If
+   * undefined, only the local clock is used.
+   */
   readonly regionMs?: (() => Promise<number>) | undefined;
-  /** Undefined: for ever. */
+  /** The retention period. If undefined, nothing expires. */
   readonly keepMs?: number;
 }
 
@@ -22,14 +28,16 @@ export class Keeping {
     this.#o = o;
   }
 
-  /** From when on a group's archive is kept; nothing where that was asked for not long ago. */
+  /**
+   * The time from which a group's archive must be retained. Empty if the group was pruned recently.
+   */
   from(group: number): KeepFrom {
     const { clock, wallMs, regionMs, keepMs } = this.#o;
     if (keepMs === undefined || clock.nowMs() < (this.#nextMs.get(group) ?? 0)) return {};
     this.#nextMs.set(group, clock.nowMs() + everyMs);
     const keepFromMs = Math.max(0, wallMs() - keepMs);
     if (regionMs === undefined) return { keepFromMs };
-    // Without the region's time all is kept, and archiving goes on.
+    // If the region's time is unavailable, nothing is removed and archiving continues.
     const agreedFromMs = async (): Promise<number> =>
       Math.min(keepFromMs, (await regionMs().catch(() => 0)) - keepMs);
     return { keepFromMs, agreedFromMs };

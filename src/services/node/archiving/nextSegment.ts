@@ -9,7 +9,7 @@ import { entryOf } from './archivedCommand.ts';
 import { entryBytes } from './archivedReplica.ts';
 
 interface SegmentBounds {
-  /** The last slot that the archive lists. */
+  /** The last archived slot. */
   readonly after: number;
   readonly upTo: number;
   /** The segment ends before `upTo` once it is this large. */

@@ -2,8 +2,10 @@ import { StoreDamaged } from '../../../storage/items/storeFailure.ts';
 import { FolderBehind } from './otherLogs.ts';
 
 /**
- * A node whose disk has failed under it. What must hold: nobody starts it again on that disk of
- * himself; see decision 026 in docs/internals/decisions.
+ * The errors with which a node exits when its storage fails.
+ *
+ * Invariant: a node is never restarted automatically on a failed disk. See decision 026 in
+ * docs/internals/decisions/replication.md.
  */
 export class DiskFailed extends Error {
   override readonly name = 'DiskFailed';
@@ -27,7 +29,10 @@ function nextOf(folder: string, cause: Error): string {
   );
 }
 
-/** The process may open no more files: nothing is wrong with its disk, and it may start on it again. */
+/**
+ * The process has run out of file descriptors. The disk is fine, so the node may be restarted on
+ * it.
+ */
 export class FilesShort extends Error {
   override readonly name = 'FilesShort';
 
@@ -40,7 +45,10 @@ export class FilesShort extends Error {
   }
 }
 
-/** Whether a failure, or what it comes from, is for want of file handles; LevelDB says it in words. */
+/**
+ * Whether an error or one of its causes is a lack of file descriptors. LevelDB reports that only in
+ * its message.
+ */
 export function isFilesShort(error: unknown): boolean {
   for (let at = error; at instanceof Error; at = at.cause) {
     const { code, message } = at as NodeJS.ErrnoException;
@@ -49,7 +57,7 @@ export function isFilesShort(error: unknown): boolean {
   return false;
 }
 
-/** The item store is of no use, and the disk may be: the next start begins another one. */
+/** The item store is unusable, but the disk may be fine. The next start creates a new store. */
 export class ItemsSetAside extends Error {
   override readonly name = 'ItemsSetAside';
 
@@ -60,11 +68,14 @@ export class ItemsSetAside extends Error {
   }
 }
 
-/** What a failure of the log, the items or the folder means for whoever starts the node. */
+/**
+ * Converts a failure of the log, the item store or the data directory into the error that the node
+ * exits with.
+ */
 export function endOf(folder: string, error: Error): Error {
   if (error instanceof StoreDamaged) return new ItemsSetAside(error);
   return isFilesShort(error) ? new FilesShort(error) : new DiskFailed(folder, error);
 }
 
-/** The exit code that says so to whoever would start the process again. */
+/** The exit code that tells a supervisor not to restart the node. */
 export const diskFailedCode = 5;

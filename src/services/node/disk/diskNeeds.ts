@@ -1,17 +1,18 @@
 /**
- * What a node hears while its disk cannot take everything. What must hold: a message that is not
- * heard may be lost like any other, so who sent it sends it again, and nothing that was promised is
- * taken back.
+ * Decides which messages a node still handles while its disk is full or overloaded.
+ *
+ * Invariant: ignoring a message is the same as losing it in the network. The sender retransmits it,
+ * and no promise is revoked.
  */
 import type { GroupMessage } from '../../replica/messageCodec.ts';
 import type { Replica } from '../../replica/replica.ts';
 
-/** With so many appends waiting the log is near what it takes, and a node would end. */
+/** With this many pending appends the log is nearing its limit, at which the node would stop. */
 export const waitingMax = 32_768;
 
 /**
- * What a node whose disk is full still hears: it tells what it has, may learn that it is out, and goes
- * on with its part in leases.
+ * Whether a node with a full disk still handles the message. Such a node reports what it has, may
+ * learn that it was removed from a group, and continues to renew and grant leases.
  */
 export function needsNoDisk(message: GroupMessage, { state }: Replica): boolean {
   const { type } = message;
@@ -21,7 +22,10 @@ export function needsNoDisk(message: GroupMessage, { state }: Replica): boolean 
 
 const appending: readonly string[] = ['prepare', 'join', 'accept', 'epoch', 'copy', 'takeUp'];
 
-/** Whether taking it appends to the log: one that is behind with its fsyncs leaves that for later. */
+/**
+ * Whether handling the message appends to the log. A node that is behind with its fsyncs ignores
+ * such messages.
+ */
 export function appends({ type }: GroupMessage): boolean {
   return appending.includes(type);
 }

@@ -1,27 +1,35 @@
 /**
- * Whether a node's disk keeps up, told by how long what was appended waits for its fsync. What must
- * hold: a disk is slow once, from the first long wait on until it was fast for a while, so that the
- * leadership leaves it once and not with every slow fsync; a process that itself gets no time takes
- * that for no fault of its disk.
+ * Detects a slow disk by how long appends wait for their fsync.
+ *
+ * Invariants:
+ * - A disk counts as slow from the first long wait until it has been fast for a while, so
+ *   leadership moves away once, not on every slow fsync.
+ * - A process that is starved of CPU does not blame its disk.
  */
 
-/** A wait of so long makes a disk slow: a client that is patient for a second still gets its answer. */
+/**
+ * A wait this long marks the disk as slow, early enough that a client with a one-second timeout
+ * still gets its response.
+ */
 export const slowMs = 500;
-/** Waits stay below half of what is slow for so long, then the disk is fast again. */
+/** The disk counts as fast again once waits have stayed below half of `slowMs` for this long. */
 export const restMs = 10_000;
-/** However slow its disk is, a node stands for election after so long where nobody else does. */
+/** However slow its disk is, a node campaigns after this long if no other node does. */
 const holdBackMsMax = 30_000;
 /**
- * An append takes several turns of the event loop, so a process that is short of CPU waits long for a fast
- * disk. A look that is late by this factor counts only in part, which still detects a disk that has stalled.
+ * An append takes several turns of the event loop, so a process that is short of CPU waits long
+ * even for a fast disk. An interval that overruns by this factor counts only in part, which still
+ * detects a stalled disk.
  */
 const lateFactor = 1.25;
 const lateShare = 1 / 4;
 
 interface DiskPaceOptions {
-  /** Between two looks: of a longer time no more than this counts as waiting for the disk. */
+  /**
+   * The interval between checks. At most this much of a longer gap counts as waiting for the disk.
+   */
   readonly lookMs: number;
-  /** What a node with a slow disk lets others have at the least before it stands for election. */
+  /** The minimum head start that a node with a slow disk gives the others before it campaigns. */
   readonly holdBackMs: number;
 }
 
@@ -29,7 +37,9 @@ export class DiskPace {
   readonly #o: DiskPaceOptions;
   #appended = 0;
   #kept = 0;
-  /** Once so many are kept, nothing waits any more of what waited at some look. */
+  /**
+   * The number of appends at an earlier check. The current wait ends when that many are durable.
+   */
   #mark = 0;
   #waitedMs = 0;
   #longestMs = 0;
@@ -49,7 +59,7 @@ export class DiskPace {
     this.#kept += 1;
   }
 
-  /** Appends that are not durable yet. */
+  /** The number of appends that are not durable yet. */
   get waiting(): number {
     return this.#appended - this.#kept;
   }
@@ -59,15 +69,18 @@ export class DiskPace {
   }
 
   /**
-   * How much later than others this node stands for election: long enough for the fsyncs that an
-   * election takes, or the next attempt would end each one.
+   * How much later than other nodes this node campaigns. The delay must cover the fsyncs of an
+   * election, or each attempt would abort the previous one.
    */
   get holdBackMs(): number {
     if (!this.#slow) return 0;
     return Math.max(this.#o.holdBackMs, Math.min(3 * this.#longestMs, holdBackMsMax));
   }
 
-  /** To be called every `lookMs`; true where the disk has become slow since the last look. */
+  /**
+   * Call this at the configured interval. Returns true if the disk has become slow since the last
+   * check.
+   */
   look(nowMs: number): boolean {
     const { lookMs } = this.#o;
     const elapsedMs = nowMs - (this.#lookedMs ?? nowMs);

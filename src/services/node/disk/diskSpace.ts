@@ -12,7 +12,10 @@ export type SpaceLevel = 'ample' | 'low' | 'none';
 /** Enough for the item store to flush its write buffer and run one compaction. */
 const reserveBytesMax = 256 << 20;
 export const reserveOf = (sizeBytes: number): number => Math.min(reserveBytesMax, sizeBytes / 2);
-/** A low disk is ample again with this share of the reserve on top, so that the level does not flap. */
+/**
+ * A low disk counts as ample again only with this fraction of the reserve to spare, so that the
+ * level does not flap.
+ */
 const marginShare = 1 / 8;
 const noneBytes = 16 << 10;
 const probeBytesMax = 4 << 20;
@@ -41,7 +44,7 @@ export class DiskSpace {
     this.#o = o;
   }
 
-  /** Never rejects: where the disk cannot be measured, the last measurement stands. */
+  /** Never rejects. If the disk cannot be measured, the last measurement stays in effect. */
   async measure(): Promise<void> {
     const { disk, loggedBytes, pendingBytes } = this.#o;
     if (this.#isMeasuring || disk.space === undefined) return;

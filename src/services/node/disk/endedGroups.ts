@@ -1,8 +1,11 @@
 /**
- * The groups of which a damaged log tells that no replica is here. Nobody builds those anew, so they would be in
- * quarantine, and keep the log from being truncated, for ever: their end is written once more instead. What must
- * hold: nothing intact is given up by that. A replica that began in what was lost is then lost as with a wiped disk:
- * its number is not borne here again, and what is built here has another name, so it never votes.
+ * Finds the quarantined groups that, according to a damaged log, no longer have a replica on this
+ * node. Such groups are never rebuilt, so they would stay in quarantine and block log truncation
+ * for ever. The node writes their end record again instead.
+ *
+ * Invariant: this discards no intact data. A replica that started within the lost records is lost
+ * as if the disk had been wiped: its group is never created on this disk again, and a rebuilt
+ * replica has a new name, so the old one never votes.
  */
 import type { LogEntry } from '../../../storage/log/log.ts';
 import type { LogFile } from '../../../storage/log/logFile.ts';
@@ -11,26 +14,29 @@ import { recordKinds, replicaRecord } from '../../replica/groupRecords.ts';
 const end = Buffer.from(replicaRecord('').body);
 
 export class EndedGroups {
-  /** Of each group that has intact records, whether the last of them is the end of a replica. */
+  /** For each group with intact records, whether the last of them ends a replica. */
   readonly #isEnded = new Map<number, boolean>();
 
-  /** Every intact record, in order, also behind damage. */
+  /** Call this for every intact record in order, including those after the damage. */
   note({ group, kind, body }: LogEntry): void {
-    // The last items of a replica may become durable after its end.
+    // A replica's last items may become durable after its end record.
     if (kind === recordKinds.kept && this.#isEnded.has(group)) return;
     this.#isEnded.set(group, kind === recordKinds.replica && end.equals(body));
   }
 
-  /** Those in quarantine. `withItems`: the groups that the item store holds something of. */
+  /**
+   * The quarantined groups whose end record must be written again. `withItems` lists the groups
+   * that have data in the item store.
+   */
   due(log: Pick<LogFile, 'damage' | 'modeOf' | 'isTorn'>, withItems: readonly number[]): number[] {
     const owners = log.damage.flatMap(({ group }) => group ?? []);
     const hasItems = new Set(withItems);
     return [...new Set([...this.#isEnded.keys(), ...owners])].filter((group) => {
       const isEnded = this.#isEnded.get(group);
       if (isEnded === false || log.modeOf(group) !== 'quarantined') return false;
-      // A child whose only record is torn is yet to begin, in doubt.
+      // A split's child whose only record is torn has yet to start, and will do so in doubt.
       if (log.isTorn(group)) return isEnded === true;
-      // Items may be those of a later replica, of which every record is lost.
+      // Any items may belong to a later replica, all of whose records were lost.
       return !hasItems.has(group);
     });
   }

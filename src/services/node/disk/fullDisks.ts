@@ -16,7 +16,10 @@ export interface FullGroup {
   readonly low: readonly string[];
 }
 
-/** Whether a leader can be elected among the members that can keep a promise, all `but` one of them. */
+/**
+ * Whether the members whose disks can still persist a promise can elect a leader, optionally
+ * without one of them.
+ */
 export function canElect({ members, storage, nodeOf, full }: FullGroup, but?: string): boolean {
   const roomy = members.filter((member) => member !== but && !full.includes(nodeOf(member)));
   return isQuorum(roomy.length, members.length) && roomy.some((each) => storage.includes(each));

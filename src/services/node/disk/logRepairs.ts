@@ -15,11 +15,14 @@ import { commandOf } from '../archiving/archivedCommand.ts';
 import { Topic } from '../links/topic.ts';
 import type { Send } from '../links/topic.ts';
 
-/** A group with a healthy majority has replaced the damaged replica by then, which needs no restart. */
+/**
+ * The delay before the first request. By then a group with a healthy majority has replaced the
+ * damaged replica, which needs no restart.
+ */
 const firstMs = 3_000;
-/** Each request makes every peer read its log, so the pause doubles up to this. */
+/** Each request makes every peer read its log, so the backoff doubles up to this limit. */
 const pauseMsMax = 30_000;
-/** Of one request. */
+/** The most records that one request asks for. */
 const recordsMax = 128;
 
 const count = z.number().int().nonnegative();
@@ -37,7 +40,7 @@ const messages = z.union([
 ]);
 type Message = z.infer<typeof messages>;
 
-/** What cannot be read now is asked for again by the next request. */
+/** Errors are ignored, because the next request asks for the same records again. */
 const leftToRetry = (): void => undefined;
 
 export interface LogRepairsOptions {
@@ -52,7 +55,10 @@ export interface LogRepairsOptions {
 export class LogRepairs {
   readonly topic: Topic<Message>;
   readonly #o: LogRepairsOptions;
-  /** By position; undefined until the damaged records were read. */
+  /**
+   * The fingerprints of the damaged records, by log position. Undefined until those records have
+   * been read.
+   */
   #fingerprints: ReadonlyMap<number, Fingerprint> | undefined;
   readonly #groups = new Map<number, repair.State<Uint8Array>>();
   /** The peers whose requests are being answered. */
@@ -87,7 +93,10 @@ export class LogRepairs {
     this.#ask().then(pause, pause);
   }
 
-  /** Skips the groups that were given up or rebuilt meanwhile: the log no longer lists their damage. */
+  /**
+   * The repair state of each group. Retires the groups that were dropped or rebuilt meanwhile,
+   * whose damage the log no longer lists.
+   */
   #current(): readonly (readonly [number, repair.State<Uint8Array>])[] {
     const damaged = new Set(this.#o.log.damage.map(({ group }) => group));
     for (const [group, state] of this.#groups)
@@ -99,7 +108,10 @@ export class LogRepairs {
     return this.#current().flatMap(([group, state]) => (repair.isComplete(state) ? group : []));
   }
 
-  /** Torn records are left to doubts.ts: they may never have been written whole. */
+  /**
+   * Reads the corrupt records. Torn records may never have been written completely, and are left to
+   * src/services/node/hosting/doubts.ts.
+   */
   async #readDamage(): Promise<void> {
     const { log } = this.#o;
     const damage = log.damage.filter(({ reason }) => reason === 'corrupt');
@@ -116,7 +128,10 @@ export class LogRepairs {
     for (const one of salvaged) if (one.body) this.#receive(one.fingerprint.position, one.body);
   }
 
-  /** Takes turns where there are too many, so that records that nobody has do not hide the others. */
+  /**
+   * The records to request next. If there are too many, the requests rotate through them, so that
+   * records that no peer has do not starve the others.
+   */
   #wanted(): Fingerprint[] {
     const all = this.#current().flatMap(([, { damaged, found }]) =>
       [...damaged.keys()].flatMap((at) =>
@@ -149,7 +164,7 @@ export class LogRepairs {
   async #searchArchive(wanted: readonly Fingerprint[]): Promise<void> {
     const { archive } = this.#o;
     for (const search of await this.#searchLog(wanted)) {
-      // It may hold only a part of the slots, or none.
+      // The archive may hold only some of the slots, or none.
       if (archive !== undefined) await addArchived(search, archive).catch(() => undefined);
       const body = search.result();
       if (body !== undefined) this.#receive(search.wanted.position, body);

@@ -1,20 +1,24 @@
 /**
- * The pace at which a running node reads its log again. A damaged file is mended by leaving the log as any
- * other does, only as soon as it may: the node has in memory what its records said. What must hold: one
- * piece is read at a time; between two passes, and after a start, which has read it all, the disk rests.
+ * Schedules the passes in which a running node rereads its log to find damage. A damaged file is
+ * repaired by truncating it away like any other file, only as early as possible: the node has the
+ * contents of its records in memory.
+ *
+ * Invariants:
+ * - Only one chunk is read at a time.
+ * - There is a pause between passes, and after startup, which has just read the whole log.
  */
 import type { LogFile } from '../../../storage/log/logFile.ts';
 import type { Clock } from '../../../world/clock.ts';
 
-/** What operators are told. */
+/** The scrub results that are reported to operators. */
 export interface LogFindings {
-  /** The names of the log's files that are damaged now. */
+  /** The names of the log files that are currently damaged. */
   readonly rotten: readonly string[];
-  /** How many were found since the start, those too that are mended. */
+  /** The number of damaged files found since startup, including those that have been repaired. */
   readonly found: number;
-  /** Since the last pass ended, or the node began. */
+  /** The time since the last complete pass, or since startup. */
   readonly ageMs: number;
-  /** Why the last pass was given up. */
+  /** The error that aborted the last pass, if any. */
   readonly failure: Error | undefined;
 }
 
@@ -22,7 +26,7 @@ interface LogScrubbingOptions {
   readonly log: Pick<LogFile, 'mode' | 'scrub' | 'leaveSegment'>;
   readonly clock: Pick<Clock, 'nowMs'>;
   readonly restMs: number;
-  /** The log takes nothing more. */
+  /** Called when the log has stopped accepting writes. */
   readonly stopped: (error: Error) => void;
 }
 
@@ -45,7 +49,7 @@ export class LogScrubbing {
     return { rotten, found, ageMs: this.#o.clock.nowMs() - this.#passedMs, failure: this.#failure };
   }
 
-  /** Reads the next piece, if one is due. */
+  /** Reads the next chunk, if one is due. */
   tick(): void {
     const { log, clock, stopped } = this.#o;
     if (log.mode === 'down') return;

@@ -1,7 +1,10 @@
 /**
- * What a node keeps: the log of all its groups, and their items. What must hold: a group whose
- * records are damaged is not told, so that nobody votes or serves for it; after a failure nothing
- * more is written, and the node is told once.
+ * A node's persistent state: the log that all of its groups share, and their items.
+ *
+ * Invariants:
+ * - The state of a group with damaged records is withheld, so that no replica votes or serves from
+ *   it.
+ * - After a failure nothing more is written, and the node is notified once.
  */
 import { memoryEngine, widen } from '../../../storage/items/itemEngine.ts';
 import { ItemStore } from '../../../storage/items/itemStore.ts';
@@ -26,30 +29,30 @@ import { Items } from '../../replica/items.ts';
 import { usualLimits } from '../../replica/limits.ts';
 import type { Limits } from '../../replica/limits.ts';
 
-/** What is dropped is so many times as large as what is written again in its place. */
+/** Truncation runs only if it frees at least this many times the bytes that it has to rewrite. */
 const carriedShare = 4;
-/** More appends than these may not wait. */
+/** The most appends that may be pending. */
 export const pendingMax = 65_536;
 const pendingBytesMax = 32 << 20;
-/** Ends of groups that are written at once. */
+/** The most end records that are written at once. */
 const endsMax = 4_096;
-/** Between two compactions of deleted items, so that many small deletions share one. */
+/** The interval between compactions of deleted items, so that many small deletions share one. */
 const reclaimMs = 10_000;
 /** The log's current segment holds deleted items too, and is replaced if it is larger than this. */
 const sealBytesMin = 256 << 10;
 
 export interface NodeStorageOptions {
   readonly disk: Disk;
-  /** Where the item store lies; undefined: in memory. */
+  /** The item store's directory. If undefined, items are held in memory. */
   readonly itemsFolder: string | undefined;
-  /** Opens the item store where it is neither in that folder nor in this memory: in a simulated world. */
+  /** Overrides how the item store's engine is opened. The simulator uses this. */
   readonly engine?: () => Promise<Engine>;
   readonly clock: Clock;
-  /** Once: the disk is full, and what is there can still be read. */
+  /** Called once when the disk is full. Existing data can still be read. */
   readonly full: (error: Error) => void;
-  /** Once: the disk has failed. */
+  /** Called once when the disk has failed. */
   readonly failed: (error: Error) => void;
-  /** Told of every append, and when it is durable. */
+  /** Notified of every append, and again when it is durable. */
   readonly pace?: DiskPace;
   readonly limits?: Limits | undefined;
 }
@@ -62,15 +65,18 @@ function once(work: () => Promise<void>): () => Promise<void> {
   return () => (done ??= work());
 }
 
-/** A store that cannot finish what it had begun makes way for another one, as where it does not open. */
-async function openStore(o: NodeStorageOptions, options: ItemStoreOptions): Promise<ItemStore> {
+/**
+ * A store that cannot finish its interrupted work is set aside and replaced, like one that fails to
+ * open.
+ */
+async function openStore(o: NodeStorageOptions, storeOptions: ItemStoreOptions): Promise<ItemStore> {
   const engine = o.engine ?? (() => ownEngine(o));
   try {
-    return await ItemStore.open(await engine(), options);
+    return await ItemStore.open(await engine(), storeOptions);
   } catch (error) {
     if (!(error instanceof StoreDamaged)) throw error;
     await markDamaged(o.disk);
-    return ItemStore.open(await engine(), options);
+    return ItemStore.open(await engine(), storeOptions);
   }
 }
 
@@ -78,7 +84,9 @@ interface Opened {
   readonly log: LogFile;
   readonly items: ItemStore;
   readonly images: Map<number, ImageReader>;
-  /** See endedGroups.ts. */
+  /**
+   * The groups whose end record must be written again: see src/services/node/disk/endedGroups.ts.
+   */
   readonly ended: number[];
 }
 
@@ -89,14 +97,14 @@ export class NodeStorage {
   readonly #log: LogFile;
   readonly #items: ItemStore;
   readonly #itemsOf = new Map<number, Items>();
-  /** The last slot that a durable record tells to be chosen. */
+  /** For each group, the last slot that a durable record marks as chosen. */
   readonly #kept = new Map<number, number>();
   readonly #images: Map<number, ImageReader>;
   readonly #toEnd: number[];
-  /** Of which the log held something on opening, whole or not, while it had damage. */
+  /** If the log was damaged on opening, all groups that had records in it, intact or not. */
   readonly #suspects: readonly number[];
   readonly #timer: Timer;
-  /** What was appended last: promises of the log are kept in order. */
+  /** The most recent append. Appends become durable in order, so this one resolves last. */
   #logged: Promise<unknown> = Promise.resolve();
   #truncating = false;
   /** Infinity while a pass is running. */
@@ -148,14 +156,14 @@ export class NodeStorage {
       let end = (_: Error): void => undefined;
       const failed = (error: Error): void => end(error);
       let logged = (_: ReadonlyMap<number, number>): Promise<unknown> => Promise.resolve();
-      const options: ItemStoreOptions = {
+      const storeOptions: ItemStoreOptions = {
         pendingBytesMax,
         failed,
         turn,
         ...(o.itemsFolder !== undefined && { widen: once(() => widen(o.disk)) }),
         logged: (slots) => logged(slots),
       };
-      const items = await openStore(o, options);
+      const items = await openStore(o, storeOptions);
       const ended = ends.due(log, items.groups);
       const storage = new NodeStorage(o, { log, items, images, ended });
       appended = (kept) => storage.#appended(kept);
@@ -168,7 +176,7 @@ export class NodeStorage {
     }
   }
 
-  /** How far the log is durable. */
+  /** The log's name, and the position up to which it is durable. */
   get position(): LogPosition {
     return { log: this.#log.name, position: this.#log.durable };
   }
@@ -178,17 +186,22 @@ export class NodeStorage {
   }
 
   /**
-   * Whether durable records are lost that may have been all of their group. Once that damage has left the log,
-   * nothing tells that the group was here: the disk must go by another name then, lest its member begin anew. A
-   * split does not bear it again: its parent's records leave first, and only once its items are past them.
+   * Whether the log has lost durable records of an unknown group, which may have been all of that
+   * group's records. Once the damage is truncated, no trace of the group remains, so the disk must
+   * take a new name to keep the same member from being created again. A split cannot recreate it
+   * either: the parent's records are truncated first, and only once the parent's items are past
+   * them.
    */
-  get hasLostUnknown(): boolean {
+  get hasLostUnknownRecords(): boolean {
     return this.#log.damage.some(
       ({ reason, group }) => reason === 'corrupt' && group === undefined,
     );
   }
 
-  /** Before any replica begins: groups in quarantine of which nothing is here are none any more. */
+  /**
+   * Releases the quarantined groups that have no replica here, by writing their end records again.
+   * Call it before any replica starts.
+   */
   async endAgain(): Promise<void> {
     const end = async (group: number): Promise<void> => {
       const record = replicaRecord('');
@@ -200,30 +213,33 @@ export class NodeStorage {
     try {
       while (this.#toEnd.length > 0) await Promise.all(this.#toEnd.splice(0, endsMax).map(end));
     } catch (error) {
-      // They stay in quarantine until a start with room.
+      // The groups stay in quarantine until the node starts with free space.
       if (!(error instanceof LogFull)) throw error;
       this.#end(error);
     }
   }
 
-  /** The groups that the log held something of on opening. */
+  /** The groups that had records in the log on opening. */
   get groups(): readonly number[] {
     return [...this.#images.keys()];
   }
 
-  /** Groups whose replica here had ended on opening, while its items were there still. */
+  /** The groups whose replica had ended by the time of opening, but whose items still exist. */
   get groupsLeft(): readonly number[] {
     return this.#items.groups.filter(
       (group) => this.modeOf(group) === 'up' && this.replicaOf(group) === '',
     );
   }
 
-  /** Of a group: whether its records may be trusted. */
+  /** The log's mode for one group, which determines whether its records can be trusted. */
   modeOf(group: number): LogMode {
     return this.#log.modeOf(group);
   }
 
-  /** Those that the log holds something of. Where it has lost records of nobody knows whom, all others are, too. */
+  /**
+   * The quarantined groups that appear in the log. If records of an unknown group were lost, all
+   * unlisted groups are quarantined too.
+   */
   get quarantined(): readonly number[] {
     if (this.mode === 'up') return [];
     return this.#suspects.filter((group) => this.modeOf(group) === 'quarantined');
@@ -233,47 +249,55 @@ export class NodeStorage {
     return this.#images.has(group);
   }
 
-  /** What the log held of a group on opening; undefined: nothing. */
+  /** The group's state as recovered from the log on opening, or undefined if it had none. */
   imageOf(group: number): GroupImage | undefined {
     return this.#images.get(group)?.image;
   }
 
-  /** Whose records the log held on opening; undefined where it does not say. */
+  /**
+   * The ID of the replica whose records the log held on opening, or undefined if the log does not
+   * name it.
+   */
   replicaOf(group: number): string | undefined {
     return this.#images.get(group)?.replica;
   }
 
   /**
-   * Which replica may go on in doubt, of a group in quarantine: where all that it lost may never have
-   * been durable, and what is left tells how it began. Else '', and nothing is done.
+   * Marks a quarantined group's replica as in doubt, and returns its ID. That is possible only if
+   * the lost records may never have been durable, and the remaining ones show how the replica
+   * started. Otherwise this does nothing and returns ''.
    */
   doubt(group: number): string {
     const replica = this.replicaOf(group) ?? '';
     if (replica === '' || !this.#log.isTorn(group)) return '';
     try {
-      // Also one that was in no epoch yet: its group may have made it a member meanwhile.
+      // This includes a replica that was in no epoch yet, since its group may have made it a member
+      // meanwhile.
       this.imageOf(group);
     } catch {
-      // Slots are missing that others have dropped.
+      // Slots are missing that the other members have truncated.
       return '';
     }
     this.#log.doubt(group).catch(() => undefined);
     return replica;
   }
 
-  /** Whether a replica that begins here does so in doubt: what was lost may have been about one before it. */
+  /**
+   * Marks a replica that is about to be created as in doubt, if the group's damage is a torn write:
+   * the lost records may belong to an earlier replica. Returns whether it did.
+   */
   doubtNew(group: number): boolean {
     if (this.modeOf(group) !== 'quarantined' || !this.#log.isTorn(group)) return false;
     this.#log.doubt(group).catch(() => undefined);
     return true;
   }
 
-  /** What the replica had lost it has again. */
+  /** Ends a replica's doubt, once it has recovered everything that it may have lost. */
   trust(group: number): void {
     this.#log.trust(group).catch(() => undefined);
   }
 
-  /** A replica of a group begins, with nothing: what the log held of the group counts no more. */
+  /** Starts an empty replica of a group. The group's earlier records in the log become obsolete. */
   async begin(group: number, record: GroupRecord): Promise<void> {
     await this.#log.begin(entryOf(group, record));
     this.#images.delete(group);
@@ -282,20 +306,23 @@ export class NodeStorage {
     this.#itemsOf.delete(group);
   }
 
-  /** Nothing is left of what was applied; only where no replica of the group is here. */
+  /** Deletes all items of a group. The group must have no replica on this node. */
   forget(group: number): Promise<void> {
     return this.#items.remove(group);
   }
 
-  /** The replicas have begun: what was read for them is not held twice. */
+  /**
+   * Frees the recovered state once the replicas have started, so that it is not held in memory
+   * twice.
+   */
   forgetImages(): void {
     this.#images.clear();
   }
 
   /**
-   * Drops what the groups need no more of the oldest segments. What is written again in their place
-   * is small beside them, or nothing is done; unless they have damage, with which the node bears no new groups,
-   * or which its next start would meet.
+   * Removes the oldest segments, as far as no group needs them. Truncation is skipped unless it
+   * frees much more than it must rewrite. A damaged log is truncated regardless, because the damage
+   * keeps the node from creating groups, or would affect its next start.
    */
   async truncate(keptOf: (group: number) => Kept, carriedBytes: number): Promise<void> {
     const { segmentBytes } = this.#o.limits ?? usualLimits;
@@ -337,8 +364,9 @@ export class NodeStorage {
   }
 
   /**
-   * What the items are about to hold durably is chosen: the log says so first, after the entries. A
-   * copy of items alone says nothing: the log beside it may be behind, and of another ballot.
+   * Logs that the slots which the item store is about to persist are chosen. These records follow
+   * the entries, and are durable before the items. Copied items alone prove nothing about this log,
+   * which may be behind them or from another ballot.
    */
   #logKept(slots: ReadonlyMap<number, number>): Promise<unknown> {
     for (const [group, slot] of slots) {
@@ -351,7 +379,7 @@ export class NodeStorage {
     return this.#logged;
   }
 
-  /** Where replicas append their records. */
+  /** The log to which replicas append their records. */
   get log(): Pick<LogFile, 'append' | 'mode' | 'damage' | 'salvage' | 'repair'> {
     return this.#log;
   }
@@ -377,7 +405,7 @@ export class NodeStorage {
   async close(last?: () => Promise<void>): Promise<void> {
     this.#ended = true;
     this.#timer.cancel();
-    // First: the log tells what the items hold.
+    // Close the items first, because their final commit writes to the log.
     const failed = await this.#items.close().then(
       () => undefined,
       (error: unknown) => error as Error,

@@ -1,9 +1,11 @@
 /**
- * How far each node of the region was the last time it told, kept by all the others. A node's folder
- * that is brought back from an older copy has forgotten what it promised and acknowledged, and cannot
- * know it; they can. What must hold: a node that is behind what it told is not heard by whoever
- * knows, so that no majority counts it; it is told, and takes no part any more. A node that was wiped
- * begins another log, and is none of these.
+ * Tracks the last log position that each other node has reported, to detect rollbacks. A node whose
+ * data directory was restored from an older copy has forgotten what it promised and acknowledged.
+ * It cannot detect that itself, but its peers can.
+ *
+ * Invariant: a peer that knows a node to be behind its reported position ignores that node's
+ * messages, so that no majority counts it. The peer also informs the node, which then stops. A
+ * wiped node starts a new log, and does not count as rolled back.
  */
 import { z } from 'zod/v3';
 import { openJson, sealJson } from '../../../storage/sealedJson.ts';
@@ -17,13 +19,16 @@ import type { RegionConfig } from '../../region/regionConfig.ts';
 import type { Peers } from '../links/peers.ts';
 import type { GroupMessage } from '../../replica/messageCodec.ts';
 
-/** A log has a name that no other has, and positions that only grow. */
+/** A log has a unique name, and its positions only grow. */
 export interface LogPosition {
   readonly log: string;
   readonly position: number;
 }
 
-/** Where a node is. The last start tells an old copy even where little was written after it. */
+/**
+ * A node's log position and start count. The count exposes an old copy even if little was written
+ * after it.
+ */
 export interface NodePosition extends LogPosition {
   readonly starts: number;
 }
@@ -32,23 +37,32 @@ const place = z.object({
   log: z.string(),
   position: z.number(),
   starts: z.number(),
-  /** A process has a name of its own: two that are the same start of a folder are no one node. */
+  /**
+   * A random ID of the process. Two processes with the same start count run on different copies of
+   * a directory.
+   */
   run: z.string(),
 });
 type Place = Readonly<z.infer<typeof place>>;
 
-const known = place.extend({
-  /** Logs that the node had before, the newest last. */
+const peerRecordSchema = place.extend({
+  /** The names of the node's previous logs, oldest first. */
   former: z.array(z.string()).readonly(),
 });
-type Known = Readonly<z.infer<typeof known>>;
+type Known = Readonly<z.infer<typeof peerRecordSchema>>;
 
-/** What a node tells another one: where it is, and where that one was when it was heard last. */
+/**
+ * The report that a node sends to a peer: its own position, and in `known` the peer's last known
+ * position.
+ */
 const toldSchema = place.extend({
-  known: known.optional(),
-  /** Of what a process tells: links that take turns bring it in any order. */
+  known: peerRecordSchema.optional(),
+  /**
+   * A sequence number within the process, since reports on successive connections may arrive in any
+   * order.
+   */
   number: z.number().optional(),
-  /** The other one is taken for one that has forgotten something: what it sends is dropped. */
+  /** The sender considers the receiver rolled back, and drops its messages. */
   isUnheard: z.boolean().optional(),
 });
 type Told = Readonly<z.infer<typeof toldSchema>>;
@@ -61,16 +75,19 @@ function readTold(json: string): Told {
   }
 }
 
-/** No group has this number: a node that does not know of it takes no notice. */
+/** A reserved group number. Earlier versions ignore messages for it. */
 const aboutLogs = 2 ** 32 + 2;
 const tellMs = 250;
-/** What a killed process had heard since it last wrote is lost; others have heard it, too. */
+/**
+ * The interval between saves. A killed process loses what it learned since the last save, but other
+ * nodes know that too.
+ */
 const keepMs = 5_000;
 const formerMax = 100;
 export const otherLogsName = 'other-logs';
 export const otherLogsKind: FileKind = { magic: 'triadoth', format: 1 };
 
-/** Whether a node that is at `now` has forgotten something of what was known of it. */
+/** Whether a node at position `now` has lost state that it had reported earlier. */
 export function isBehind(now: Place, known: Known | undefined): boolean {
   if (known === undefined) return false;
   if (known.log !== now.log) return known.former.includes(now.log);
@@ -78,7 +95,7 @@ export function isBehind(now: Place, known: Known | undefined): boolean {
   return now.starts < known.starts || now.position < known.position;
 }
 
-/** What is known of a node once it told where it is. */
+/** Updates the record of a node with its newly reported position. */
 export function learned({ log, position, starts, run }: Place, known: Known | undefined): Known {
   const former = known?.former ?? [];
   const isNew = known !== undefined && known.log !== log;
@@ -86,7 +103,7 @@ export function learned({ log, position, starts, run }: Place, known: Known | un
   return { log, position, starts, run, former: all };
 }
 
-/** This node's own folder is older than what others have heard of it. */
+/** This node's data directory is older than the position that its peers remember. */
 export class FolderBehind extends Error {
   override readonly name = 'FolderBehind';
 }
@@ -96,12 +113,12 @@ export interface OtherLogsOptions {
   readonly clock: Clock;
   readonly node: string;
   readonly region: Pick<RegionConfig, 'nodes'>;
-  /** How far this node's own log is durable. */
+  /** This node's own durable position. */
   readonly own: () => NodePosition;
   readonly peers: Pick<Peers, 'send' | 'flush'>;
-  /** This node must not go on with the folder that it has. */
+  /** Called when this node has been rolled back, and must not continue with its data directory. */
   readonly behind: (error: FolderBehind) => void;
-  /** What was sent to another node until now may have been dropped there. */
+  /** Called when a peer may have dropped the messages sent to it so far. */
   readonly mayHaveLost: () => void;
 }
 
@@ -111,7 +128,7 @@ export class OtherLogs {
   readonly #behind = new Set<string>();
   readonly #timers: readonly Timer[];
   readonly #run = randomName();
-  /** What each node told last. */
+  /** The process ID and sequence number of each node's latest report. */
   readonly #heard = new Map<string, Pick<Told, 'run' | 'number'>>();
   #number = 0;
   #told = -1;
@@ -127,7 +144,7 @@ export class OtherLogs {
       }),
       o.clock.every(keepMs, () => {
         this.#keep();
-        // Whoever is not heard by mistake, and was not told so, is heard again after this.
+        // This also clears a node that is ignored by mistake and was never informed of it.
         this.tell();
       }),
     ];
@@ -135,31 +152,35 @@ export class OtherLogs {
 
   static async open(o: OtherLogsOptions): Promise<OtherLogs> {
     const bytes = await readWhole(o.disk, otherLogsName);
-    // Where it is damaged the others still know, and are asked by meeting them.
+    // If the file is damaged, start empty: the other nodes still know the positions.
     const kept = bytes && (openJson(otherLogsKind, bytes, otherLogsName) as [string, Known][]);
     const others = new OtherLogs(o, new Map(kept));
-    // Links that were made by now have carried nothing yet.
+    // Nothing has been sent yet on the connections that are already open, so this report goes
+    // first.
     others.tell();
     o.peers.flush();
     return others;
   }
 
-  /** The nodes that are not heard, since they have forgotten what they told. */
+  /** The nodes that have been rolled back, whose messages are ignored. */
   get behind(): readonly string[] {
     return [...this.#behind];
   }
 
-  /** A link to a node was made: this goes over it before anything else does. */
+  /** Call this on a new connection to a node, so that the report precedes all other messages. */
   meet(node: string): void {
     this.#tell(node);
     this.#o.peers.flush();
   }
 
-  /** These nodes are lost for good: with the logs that they had they are not heard again. */
+  /**
+   * Marks nodes as permanently lost. They are ignored if they ever return with their current logs.
+   */
   async giveUp(nodes: readonly string[]): Promise<void> {
     for (const node of nodes) {
       const known = this.#known.get(node);
-      // It is said for each group: again and again it would push that log out of the former ones.
+      // This is called once per group. Repeating it would push the log out of the bounded list of
+      // former logs.
       if (known === undefined || known.log === '') continue;
       const { log, former } = known;
       this.#known.set(node, { ...known, log: '', former: [...former, log].slice(-formerMax) });
@@ -169,7 +190,7 @@ export class OtherLogs {
     await this.#writing;
   }
 
-  /** The log has grown. */
+  /** Reports this node's position to all other nodes. */
   tell(): void {
     const { region, node, own } = this.#o;
     this.#told = own().position;
@@ -196,14 +217,20 @@ export class OtherLogs {
     });
   }
 
-  /** Whether a message of another node is for the replicas here. */
+  /**
+   * Consumes position reports. Returns whether the message should be delivered to this node's
+   * replicas.
+   */
   hears(node: string, group: number, message: GroupMessage): boolean {
     if (group !== aboutLogs) return !this.#behind.has(node);
     if (message.type === 'question') this.#receive(node, readTold(message.from));
     return false;
   }
 
-  /** Whether it told more since: of an older link the rest may come after a newer one's beginning. */
+  /**
+   * Whether a later report has arrived already. An old connection may deliver data after a new one
+   * has opened.
+   */
   #isOvertaken(node: string, { run, number }: Told): boolean {
     const last = this.#heard.get(node);
     if (last?.run === run && (number ?? Infinity) < (last.number ?? 0)) return true;
@@ -222,7 +249,7 @@ export class OtherLogs {
         ),
       );
     } else if (told.isUnheard === true) {
-      // It took something old for news, as of a process that has ended.
+      // The peer mistook an old report, such as one from an exited process, for a current one.
       this.#tell(node);
       this.#o.mayHaveLost();
     }
@@ -245,7 +272,7 @@ export class OtherLogs {
     this.#writing = this.#writing
       .then(() => replaceFile(disk, otherLogsName, bytes))
       .then(() => disk.syncFolder())
-      // A disk that takes nothing now is the log's to tell.
+      // The log reports a disk that rejects writes.
       .catch(() => undefined);
   }
 

@@ -1,7 +1,10 @@
 /**
- * What stands with a node's data about whose they are, while the node runs. What must hold: a config
- * that does not fit the data is refused before anything of them is opened; what this node told others
- * or promised by it is durable, or learned from them again.
+ * Maintains the identity file, which records the region and node that a data directory belongs to.
+ *
+ * Invariants:
+ * - A config that does not match the data is rejected before the data is opened.
+ * - Anything that this node has announced or promised on the basis of its identity is durable, or
+ *   can be learned again from its peers.
  *
  * A disk that lost records of unknown ownership takes a new identity, so that no member can be
  * initialized on it twice.
@@ -25,18 +28,18 @@ export interface OwnIdentityOptions {
   readonly clock: Clock;
   readonly region: RegionConfig;
   readonly node: string;
-  /** The region begins, and this node with it. */
+  /** This node is starting as part of a new region. */
   readonly fresh: boolean;
 }
 
-/** The node that gives the region's history its name, as the region begins. */
+/** The node that assigns the region's history ID at bootstrap. */
 export function founderOf({ nodes }: RegionConfig): string {
   return nodes.find(({ role }) => role === 'storage')?.id ?? '';
 }
 
 export class OwnIdentity {
   readonly #o: OwnIdentityOptions;
-  /** For how long leases may still hold that an earlier process of this node granted. */
+  /** How long leases granted by an earlier process of this node may remain valid. */
   readonly earlierGrantMs: number;
   readonly #isNew: boolean;
   #identity: Identity;
@@ -63,7 +66,7 @@ export class OwnIdentity {
     };
   }
 
-  /** Throws BadConfig where the data are others than the config says. */
+  /** Throws `BadConfig` if the data does not match the config. */
   static async read(o: OwnIdentityOptions): Promise<OwnIdentity> {
     const found = await readIdentity(o.disk);
     refuse(found && misfit(found, o.region, o.node), o.node);
@@ -71,30 +74,33 @@ export class OwnIdentity {
     return new OwnIdentity(o, found);
   }
 
-  /** Before the node takes part: durable afterwards. `log` may be of before there were identities. */
-  async keep(log: EarlierLog & { readonly hasLostUnknown?: boolean }): Promise<void> {
+  /**
+   * Persists the identity for this start. Call it before the node participates. The log may predate
+   * identity files.
+   */
+  async keep(log: EarlierLog & { readonly hasLostUnknownRecords?: boolean }): Promise<void> {
     const { clock, region, node } = this.#o;
     if (this.#isNew) refuse(earlierMisfit(log, region, node), node);
     const grantMs = region.leaseMs + region.driftMs;
-    // Read again: another process may have had the folder until it was locked.
+    // Read again, because another process may have used the directory before this one locked it.
     const starts = 1 + ((await readIdentity(this.#o.disk))?.starts ?? 0);
-    // Members that were meant for it under its old name may have begun in what was lost.
-    const lost = log.hasLostUnknown === true && { disk: newDisk(), hasForgotten: true };
+    // Members assigned to the disk under its old name may have started within the lost records.
+    const lost = log.hasLostUnknownRecords === true && { disk: newDisk(), hasForgotten: true };
     await this.#change(() => ({ starts, ...lost, formats: { ...this.formats, program, starts } }));
     if (grantMs >= this.earlierGrantMs) return;
-    // Once those leases are over, nobody needs to wait for them any more.
+    // Once the earlier, longer leases have expired, later starts no longer need to wait for them.
     this.#leasesEnd = clock.after(
       this.earlierGrantMs,
       () => void this.#change(() => ({ grantMs })).catch(() => undefined),
     );
   }
 
-  /** How often a node has started on these data, this time included. */
+  /** How many times a node has started on this data, including this time. */
   get starts(): number {
     return this.#identity.starts ?? 0;
   }
 
-  /** The name of the folder: see identity.ts. */
+  /** The unique name of the data directory: see src/storage/identity.ts. */
   get disk(): string {
     return this.#identity.disk ?? '';
   }
@@ -103,7 +109,10 @@ export class OwnIdentity {
     return this.#identity.hasForgotten === true;
   }
 
-  /** Before the first group is made here that the config does not name: durable afterwards. */
+  /**
+   * Durably records that this disk hosts groups that the config does not list. Call it before
+   * creating the first one.
+   */
   async bears(): Promise<void> {
     if (this.#identity.bears !== true) await this.#change(() => ({ bears: true }));
   }
@@ -113,8 +122,8 @@ export class OwnIdentity {
     return { pinned, inUse };
   }
 
-  /** Durable afterwards. */
-  keepFormats(kept: Kept): Promise<void> {
+  /** Resolves once the formats are durable. */
+  persistFormats(kept: Kept): Promise<void> {
     return this.#change(({ formats }) => ({ formats: { ...formats, ...kept } }));
   }
 
@@ -122,12 +131,15 @@ export class OwnIdentity {
     return this.#identity.history;
   }
 
-  /** Told to nobody before it is durable. The first name counts, also where it is being written. */
+  /**
+   * Persists the region's history ID, which must not be announced until then. The first ID wins,
+   * even while it is still being written.
+   */
   name(history: string): Promise<void> {
     return this.#change((own) => ({ history: own.history === '' ? history : own.history }));
   }
 
-  /** Before others may have the folder: nothing is written any more. */
+  /** Waits for pending writes. Call it before releasing the directory's lock. */
   async close(): Promise<void> {
     this.#leasesEnd?.cancel();
     await this.#last;

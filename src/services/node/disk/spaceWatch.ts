@@ -7,7 +7,10 @@ import type { Clock } from '../../../world/clock.ts';
 import type { DiskSpace } from './diskSpace.ts';
 
 const measureMs = 200;
-/** Peers that filled up at the same moment have said so by then. Handing over to them would leave no leader. */
+/**
+ * The delay before handing over. By then, peers that filled up at the same moment have announced
+ * it. Handing over to them would leave no leader.
+ */
 const handOverMs = 2 * measureMs;
 const probeMs = 2_000;
 
@@ -16,7 +19,10 @@ export interface SpaceWatchOptions {
   /** Undefined while the storage is being opened. */
   readonly space: () => DiskSpace | undefined;
   readonly announce: (disk: { readonly isLow: boolean; readonly isFull: boolean }) => void;
-  /** Gives up the groups in which others can elect a leader. Called repeatedly while the disk is full. */
+  /**
+   * Gives up leadership of the groups in which other nodes can elect a leader. Called repeatedly
+   * while the disk is full.
+   */
   readonly handOver: () => void;
   readonly restart: ((why: string) => void) | undefined;
 }
@@ -43,7 +49,7 @@ export class SpaceWatch {
     return this.#isFull;
   }
 
-  /** A write has failed for lack of space, or the next one would. */
+  /** Call this when a write has failed for lack of space, or the next one would. */
   full(): void {
     if (this.#isFull) return;
     const nowMs = this.#o.clock.nowMs();
@@ -87,7 +93,7 @@ export class SpaceWatch {
     else this.#probeAtMs = clock.nowMs() + probeMs;
   }
 
-  /** Waits for a probe, which must not outlive the lock on the folder. */
+  /** Waits for a running probe, which must not outlive the lock on the data directory. */
   async close(): Promise<void> {
     await this.#probe;
   }

@@ -1,8 +1,11 @@
 /**
- * Groups that split from others that this node holds: a member of the child begins on the same disk, in the
- * turn in which the parent's applies the split. What must hold: a disk bears each number once, whatever is
- * applied again; a child whose items a crash took back, with its parent's, waits until that one has come to
- * the split again.
+ * Creates the child replicas of splits. When a parent replica applies a split, the child's replica
+ * starts on the same disk in the same event loop turn.
+ *
+ * Invariants:
+ * - A disk creates each group at most once, even if the split is applied again.
+ * - If a crash rolled back the items of both child and parent, the child waits until the parent has
+ *   applied the split again.
  *
  * The child starts with a designated leader, once durable, because an election took 130 ms or more.
  * After a crash, either both groups exist on disk or the parent repeats the split.
@@ -19,13 +22,13 @@ import type { Forked, Items } from '../../replica/items.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { NodeStorage } from '../disk/nodeStorage.ts';
 
-/** A member as the log has it. */
+/** The initial state of a child replica, as recorded in the log. */
 export interface Begun {
   readonly id: string;
   readonly image: GroupImage;
   readonly isNew?: boolean;
   readonly inherited?: Remembered;
-  /** See doubts.ts. */
+  /** The replica starts in doubt: see src/services/node/hosting/doubts.ts. */
   readonly isDoubtful?: boolean;
 }
 
@@ -33,14 +36,17 @@ export interface BirthsOptions {
   readonly storage: NodeStorage;
   readonly replicas: ReadonlyMap<number, Replica>;
   readonly doubtful: () => readonly Replica[];
-  /** Whether a member of this name may begin here; asked once, and written down by who is told so. */
-  readonly bears: (group: number, id: string, members: readonly string[]) => boolean;
+  /**
+   * Whether a member with this ID may be created here. Returning true also records the creation, so
+   * ask only once.
+   */
+  readonly tryCreate: (group: number, id: string, members: readonly string[]) => boolean;
   readonly host: (group: number, begun: Begun) => Replica;
-  /** What the log has of a child cannot go on from its parent's items. */
+  /** Called when a child's log does not continue from its parent's items. */
   readonly lost: (group: number) => void;
 }
 
-/** The groups that are made by the part of a log that is not applied yet. */
+/** The child groups that the unapplied part of a log will create. */
 function childrenIn({ log }: Pick<State, 'log'>, applied: number): readonly number[] {
   return log.slice(Math.max(applied, log.base) + 1).flatMap((command) => {
     if (command.kind !== 'write' || command.key !== rangeKey || command.value === null) return [];
@@ -50,19 +56,25 @@ function childrenIn({ log }: Pick<State, 'log'>, applied: number): readonly numb
 
 export class Births {
   readonly #o: BirthsOptions;
-  /** What the log has of groups whose parents are to split again. */
+  /**
+   * Children that wait for their parent to apply the split again, or for their first record to be
+   * durable.
+   */
   readonly #awaited = new Map<number, Begun>();
 
   constructor(o: BirthsOptions) {
     this.#o = o;
   }
 
-  /** Its parent will bring its items. */
+  /** Whether the group is a child that will start on this node but has not yet. */
   isAwaited(group: number): boolean {
     return this.#awaited.has(group);
   }
 
-  /** Its items are not there: false where no replica here will bring them. */
+  /**
+   * Defers a child whose items are missing until its parent splits again. Returns false if no
+   * replica here will do so.
+   */
   await(group: number, begun: Pick<Begun, 'id' | 'isDoubtful'>): boolean {
     const { storage, replicas, doubtful } = this.#o;
     const image = storage.imageOf(group);
@@ -72,17 +84,17 @@ export class Births {
     return true;
   }
 
-  /** The groups that these replicas are yet to make. */
+  /** The child groups that these replicas have yet to create. */
   coming(parents: readonly Replica[]): ReadonlySet<number> {
     const { storage } = this.#o;
     return new Set([
       ...parents.flatMap(({ state, group }) => childrenIn(state, storage.itemsOf(group).applied)),
-      // A parent may wait for one itself.
+      // A waiting child may itself be a parent.
       ...[...this.#awaited.values()].flatMap(({ image }) => childrenIn(image, image.log.base)),
     ]);
   }
 
-  /** As a process before this one left it. */
+  /** The child's state as an earlier process left it in the log. */
   #logged(group: number): Begun | undefined {
     const { storage } = this.#o;
     const isDoubtful = storage.modeOf(group) === 'quarantined';
@@ -91,14 +103,17 @@ export class Births {
     return image && { id, image, isDoubtful };
   }
 
-  /** Another replica of the group is here, or none ever will be. */
+  /**
+   * Stops waiting for a child, because another replica has replaced it or the group was dropped.
+   */
   forget(group: number): void {
     this.#awaited.delete(group);
   }
 
   /**
-   * To be called before a replica is made, which may apply what it has in its log; and what this gives with
-   * the replica, in the same turn.
+   * Subscribes to a replica's splits. Call it before constructing the replica, whose constructor
+   * may apply log entries. Then pass the replica to the returned function in the same event loop
+   * turn.
    */
   follow(items: Items, id: string): (parent: Replica) => void {
     let here: Replica | undefined;
@@ -115,7 +130,7 @@ export class Births {
   }
 
   #fork(fork: Forked, id: string): (parent: Replica) => void {
-    const { storage, replicas, bears, lost, host } = this.#o;
+    const { storage, replicas, tryCreate, lost, host } = this.#o;
     const { group } = fork.child;
     const isHere = replicas.has(group) || storage.itemsOf(group).applied > 0;
     const begun = isHere ? undefined : (this.#awaited.get(group) ?? this.#logged(group));
@@ -124,7 +139,7 @@ export class Births {
       fork.leaveTo(group);
       return () => host(group, begun);
     }
-    if (begun === undefined && !isHere && bears(group, id, fork.members)) {
+    if (begun === undefined && !isHere && tryCreate(group, id, fork.members)) {
       fork.leaveTo(group);
       return (parent) => this.#begin(fork, parent);
     }
@@ -142,7 +157,7 @@ export class Births {
     const isDoubtful = storage.modeOf(group) === 'quarantined';
     const begun = { id, image, inherited, isNew: !isDoubtful, isDoubtful };
     const kept = storage.log.append(entryOf(group, record));
-    // Where the log takes nothing more, this node says nothing either.
+    // A failure can be ignored: if the log has stopped, this node sends no messages either.
     if (isDoubtful || !birth.waitsForDisk(facts)) {
       kept.catch(() => undefined);
       host(group, begun);
@@ -154,7 +169,8 @@ export class Births {
         if (this.#awaited.get(group) !== begun) return;
         this.#awaited.delete(group);
         const { calls } = host(group, begun);
-        // What it chooses tells that most members are there, as an elected leader's barrier does.
+        // Once this write is chosen, a majority of the members is known to exist, as with an
+        // elected leader's no-op.
         const decide = (value: string | null) => ({ value, answer: null });
         calls.put({ token: `begins ${group}`, key: rangeKey, decide }, () => undefined);
       },
@@ -162,7 +178,7 @@ export class Births {
     );
   }
 
-  /** Nothing begins any more. */
+  /** Prevents waiting children from starting. */
   close(): void {
     this.#awaited.clear();
   }

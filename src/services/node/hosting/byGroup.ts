@@ -1,4 +1,4 @@
-/** Work on one group comes one after the other; groups do not wait for each other. */
+/** Serializes asynchronous work per group. Different groups do not wait for each other. */
 export class ByGroup {
   readonly #last = new Map<number, Promise<void>>();
 

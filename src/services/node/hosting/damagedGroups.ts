@@ -1,6 +1,8 @@
 /**
- * What of a node is damaged, in the log or the items. What must hold: whatever keeps the node in quarantine is told
- * to the control plane, which alone knows whether a group has any use for it.
+ * Tracks the groups whose log records or items are damaged on this node.
+ *
+ * Invariant: every group that keeps the node in quarantine is reported to the control plane, which
+ * alone knows whether the group still needs that data.
  */
 import type { Replica } from '../../replica/replica.ts';
 import type { Births } from './births.ts';
@@ -12,13 +14,13 @@ export interface DamagedGroupsOptions {
   readonly replicas: ReadonlyMap<number, Replica>;
   readonly doubts: Doubts;
   readonly births: Births;
-  /** Once for each group whose items are damaged. */
+  /** Called once for each group whose items are damaged. */
   readonly tell: ((group: number, error: Error) => void) | undefined;
 }
 
 export class DamagedGroups {
   readonly #o: DamagedGroupsOptions;
-  /** Whose items are damaged. */
+  /** The groups whose items are damaged. */
   readonly #found = new Set<number>();
 
   constructor(o: DamagedGroupsOptions) {
@@ -30,7 +32,7 @@ export class DamagedGroups {
     this.#found.add(group);
   }
 
-  /** Whether its items are damaged. */
+  /** Whether the group's items are damaged. */
   has(group: number): boolean {
     return this.#found.has(group);
   }
@@ -39,10 +41,13 @@ export class DamagedGroups {
     this.#found.delete(group);
   }
 
-  /** Of these groups, those that are not built anew. */
+  /**
+   * The groups with damaged items, and those of `groups` with a damaged log, that have not been
+   * rebuilt yet.
+   */
   among(groups: Iterable<number>): readonly number[] {
     const { storage, doubts } = this.#o;
-    // Asked for several times a second: where all is well no group is looked at.
+    // This runs several times a second, so a healthy log skips the scan of all groups.
     if (storage.mode !== 'quarantined') return [...this.#found];
     return [...groups].filter((group) => {
       const isLost = storage.modeOf(group) === 'quarantined' && !doubts.isWaiting(group);
@@ -54,7 +59,10 @@ export class DamagedGroups {
     return [...this.#found].filter((group) => this.#o.replicas.has(group));
   }
 
-  /** Groups of which something damaged is here, and no replica: none in doubt, and none that a split will bring. */
+  /**
+   * The groups that have damaged data here but no replica: not one in doubt, nor one that a split
+   * will create.
+   */
   get remains(): readonly number[] {
     const { storage, replicas, doubts, births } = this.#o;
     const left = [...new Set([...storage.quarantined, ...this.#found])].filter((group) => {

@@ -1,9 +1,13 @@
 /**
- * The replicas of a node whose logs may lack what they promised and accepted last, and what others have
- * to do with such ones; the rules are those of src/protocol/doubt.ts. What must hold: a replica in doubt
- * takes part in elections alone, and serves nobody; its promise is counted only with those of all other
- * members; it is one like any other once it has joined a ballot that all of them promised. An operator
- * alone says that one of them is waited for no more.
+ * Handles replicas that are in doubt: after a torn write, their log may lack their last promises
+ * and accepted entries. This file covers both those replicas and how healthy members treat them.
+ * The rules are in src/protocol/doubt.ts.
+ *
+ * Invariants:
+ * - A replica in doubt takes part only in elections, and serves no clients.
+ * - Its promise counts only together with the promises of all other members.
+ * - It becomes a normal replica once it has joined a ballot that all members promised.
+ * - Only an operator can declare a member lost, so that it is no longer waited for.
  */
 import { answer, init, join, lead, mayGiveUp, stand, tell } from '../../../protocol/doubt.ts';
 import type { State as Doubt, Step } from '../../../protocol/doubt.ts';
@@ -17,18 +21,21 @@ import type { Replica } from '../../replica/replica.ts';
 import { grantedToAnybodyMs } from '../../replica/startLease.ts';
 
 /**
- * What is said of doubts of a group goes under a number that is greater by this one, and that no group
- * has: nodes of earlier versions take no notice. A question asks what the receiver has promised, and
- * `accepted` answers it, or asks for a new ballot; a promise is one in doubt.
+ * Messages about doubt are sent under the group's number plus this offset. No real group has such a
+ * number, so earlier versions ignore them. A `question` asks either what the receiver has promised,
+ * which `accepted` answers, or for a new ballot. A `promise` comes from a replica in doubt.
  */
 const channel = 2 ** 33;
-/** The numbers of the questions. */
+/** The `number` field of each kind of question. */
 const asks = { promised: 0, ballot: 1 } as const;
-/** Between two questions for what another member has promised. */
+/** The interval between requests for another member's promised ballot. */
 const askMs = 300;
-/** Between two requests for another ballot: each takes the group a moment in which nobody leads it. */
+/**
+ * The interval between requests for a new ballot. Each one leaves the group briefly without a
+ * leader.
+ */
 const ballotMs = 3_000;
-/** Who is in doubt for longer is replaced like a member that is lost. */
+/** A replica that is in doubt for longer than this is replaced like a lost member. */
 const patienceMs = 15_000;
 
 export interface DoubtsOptions {
@@ -36,9 +43,9 @@ export interface DoubtsOptions {
   readonly replicas: ReadonlyMap<number, Replica>;
   readonly send: (node: string, group: number, message: GroupMessage) => void;
   readonly nodeOf: (group: number, replica: string) => string;
-  /** Whether disks have room for an election in which one member does not count. */
+  /** Whether enough members have disk space for an election without the given member. */
   readonly canElect?: ((replica: Replica, but: string) => boolean) | undefined;
-  /** What a replica lacked it has again. */
+  /** Called when a replica is no longer in doubt. */
   readonly trusted: (group: number, replica: Replica) => void;
 }
 
@@ -46,33 +53,39 @@ interface Member {
   readonly replica: Replica;
   doubt: Doubt;
   askedMs: number;
-  /** Since when it waits for others that answer; undefined: it was not looked at yet. */
+  /**
+   * When its timeout started, which restarts whenever another member first answers. Undefined
+   * before the first tick.
+   */
   beganMs: number | undefined;
 }
 
 interface Held {
   readonly promise: PromiseMessage;
-  /** How much of the log its sender has. */
+  /** The length of the sender's log. */
   readonly length: number;
   readonly message: GroupMessage;
   readonly node: string;
 }
 
-/** The promise that a message brings, whole or in part. */
+/** The promise in a message, which may be the first part of a multi-part one. */
 function promiseIn(message: GroupMessage): Pick<Held, 'promise' | 'length'> | undefined {
   if (message.type === 'promise') return { promise: message, length: end(message) };
   if (message.type !== 'partly' || message.message.type !== 'promise') return undefined;
   return { promise: message.message, length: end(message.message) + message.left };
 }
 
-/** The ballot that a message asks to join. */
+/** The ballot that a message asks the receiver to join. */
 function joinIn(message: GroupMessage): Ballot | undefined {
   if (message.type === 'join') return message.ballot;
   const isJoin = message.type === 'partly' && message.message.type === 'join';
   return isJoin ? message.message.ballot : undefined;
 }
 
-/** What makes nobody count on a replica: questions, a ballot's end, and how it comes by an epoch it is not in yet. */
+/**
+ * Messages that a replica in doubt may handle, because they make no member rely on it: failure
+ * detection, the end of a ballot, and catching up with a later epoch.
+ */
 const harmless: ReadonlySet<GroupMessage['type']> = new Set([
   ...(['question', 'answer', 'relinquish', 'holds', 'epoch', 'copy', 'copyAsk'] as const),
 ]);
@@ -80,29 +93,35 @@ const harmless: ReadonlySet<GroupMessage['type']> = new Set([
 export class Doubts {
   readonly #o: DoubtsOptions;
   readonly #members = new Map<number, Member>();
-  /** Of the last tick. */
+  /** The time of the last tick. */
   #nowMs = 0;
-  /** Of each group the promises that wait for those of all others, by their senders. */
+  /** For each group, the promises that are held back until all members have promised, by sender. */
   readonly #held = new Map<number, Map<string, Held>>();
-  /** Of each group the members that are lost for good; after a restart the operator has to say it again. */
+  /**
+   * For each group, the members declared permanently lost. This is not persisted, so the operator
+   * must repeat it after a restart.
+   */
   readonly #lost = new Map<number, readonly string[]>();
 
   constructor(o: DoubtsOptions) {
     this.#o = o;
   }
 
-  /** This replica is in doubt from now on. */
+  /** Registers a replica as being in doubt. */
   add(group: number, replica: Replica): void {
     const doubt = init(true);
     this.#members.set(group, { replica, doubt, askedMs: -Infinity, beganMs: undefined });
   }
 
-  /** Those whose doubt may soon be over: they are given up no more than a member that was started again. */
+  /**
+   * The replicas whose doubt may end soon. Like members that have just restarted, they are not
+   * replaced.
+   */
   get waiting(): readonly Replica[] {
     return [...this.#members.values()].flatMap((one) => (this.#isWaiting(one) ? one.replica : []));
   }
 
-  /** Those that have waited in vain: where their group has a leader they are built anew. */
+  /** The replicas whose doubt has timed out. They are rebuilt if their group has a leader. */
   get overdue(): readonly Replica[] {
     return [...this.#members.values()].flatMap((one) => (this.#isWaiting(one) ? [] : one.replica));
   }
@@ -112,7 +131,7 @@ export class Doubts {
     return member !== undefined && this.#isWaiting(member);
   }
 
-  /** The same of one that knows itself to be in an epoch. */
+  /** Whether the replica is waiting, and knows that it is a member of an epoch. */
   isWaitingMember(group: number): boolean {
     return this.isWaiting(group) && this.replicaOf(group)!.lasting.epoch > 0;
   }
@@ -121,12 +140,15 @@ export class Doubts {
     return this.#nowMs - (beganMs ?? this.#nowMs) < patienceMs;
   }
 
-  /** The one that is in doubt here. */
+  /** The group's replica on this node, if it is in doubt. */
   replicaOf(group: number): Replica | undefined {
     return this.#members.get(group)?.replica;
   }
 
-  /** These members of a group are lost for good. False: it is not here, or too few would be left. */
+  /**
+   * Declares members of a group permanently lost. Returns false if the group is not on this node,
+   * or too few members would remain.
+   */
   proceedWithout(group: number, lost: readonly string[]): boolean {
     const member = this.#members.get(group);
     const replica = member?.replica ?? this.#o.replicas.get(group);
@@ -139,14 +161,17 @@ export class Doubts {
     return true;
   }
 
-  /** The other members that are waited for. One that could not begin has never promised or kept anything. */
+  /**
+   * The other members that must respond. A member that could never start is excluded, since it has
+   * promised and stored nothing.
+   */
   #fellowsOf({ group, state }: Replica): readonly string[] {
     const { id, members } = state.group;
     const lost = this.#lost.get(group) ?? [];
     return members.filter((member) => member !== id && canBegin(member) && !lost.includes(member));
   }
 
-  /** It is given up, or the node ends. */
+  /** Closes a replica in doubt, because it is being replaced or the node is shutting down. */
   async end(group: number): Promise<void> {
     const member = this.#members.get(group);
     this.#members.delete(group);
@@ -158,13 +183,18 @@ export class Doubts {
     await Promise.all([...this.#members.keys()].map((group) => this.end(group)));
   }
 
-  /** Sends a message of a replica here. */
+  /**
+   * Sends a message for a local replica. The promises of a replica in doubt use the doubt channel.
+   */
   send(node: string, group: number, message: GroupMessage): void {
     const isOfDoubt = this.#members.has(group) && promiseIn(message) !== undefined;
     this.#o.send(node, isOfDoubt ? group + channel : group, message);
   }
 
-  /** The ballot that a replica here may stand with: its next one, or a greater one; undefined: none yet. */
+  /**
+   * The ballot with which a local replica may campaign: `next` or a higher one. Undefined if it may
+   * not campaign yet.
+   */
   standing(group: number, next: Ballot): Ballot | undefined {
     const member = this.#members.get(group);
     if (member === undefined) return next;
@@ -183,7 +213,10 @@ export class Doubts {
     return step !== undefined;
   }
 
-  /** When a replica in doubt is to be looked at again; undefined: there is none. */
+  /**
+   * Ticks the group's replica in doubt. Returns when to tick it again, or undefined if there is
+   * none.
+   */
   tick(group: number, nowMs: number): number | undefined {
     const member = this.#members.get(group);
     if (member === undefined) return undefined;
@@ -194,13 +227,17 @@ export class Doubts {
     return nowMs;
   }
 
-  /** What the others have promised; and once it knows that, who leads for a ballot that is newer. */
+  /**
+   * Asks the other members what they have promised. Once all have answered, asks the leader for a
+   * new ballot.
+   */
   #ask(group: number, member: Member, nowMs: number): void {
     const { replica, doubt, askedMs } = member;
     const fellows = this.#fellowsOf(replica);
     const unheard = fellows.filter((other) => doubt.told[other] === undefined);
     const isTold = unheard.length === 0;
-    // Who is elected with its vote would wait that lease out, while the leader of now serves.
+    // A leader elected with this replica's vote would have to wait out its startup lease, so let
+    // the current leader serve until then.
     if (isTold && nowMs < grantedToAnybodyMs(replica.state)) {
       member.beganMs = nowMs;
       return;
@@ -217,7 +254,10 @@ export class Doubts {
     this.#o.send(this.#o.nodeOf(group, to), group + channel, message);
   }
 
-  /** Whether a message was about a doubt, or for a replica in doubt. */
+  /**
+   * Handles a message that is about doubt or for a replica in doubt. Returns false for any other
+   * message.
+   */
   takes(group: number, message: GroupMessage, node: string, nowMs: number): boolean {
     if (this.#lost.size > 0) this.#found(group % channel, node);
     if (group >= channel) {
@@ -228,14 +268,17 @@ export class Doubts {
     if (member !== undefined) this.#receive(group, member, message, node, nowMs);
     else if (!this.#held.has(group) || promiseIn(message) === undefined) return false;
     else {
-      // Those that wait for all others may have waited for this one.
+      // This may be the last promise that the held ones were waiting for.
       this.#o.replicas.get(group)?.receive(message, node, nowMs);
       this.#count(group, nowMs);
     }
     return true;
   }
 
-  /** A member that is heard is not lost: it may come to hold what only one other has. */
+  /**
+   * A member that sends a message is not lost after all. It may come to hold entries that only one
+   * other member has.
+   */
   #found(group: number, node: string): void {
     const lost = this.#lost.get(group)?.filter((member) => this.#o.nodeOf(group, member) !== node);
     if (lost?.length === 0) this.#lost.delete(group);
@@ -248,7 +291,7 @@ export class Doubts {
     if (replica === undefined) return;
     const { promised: ballot, group: own } = replica.state;
     if (message.type === 'question' && message.number === asks.ballot) {
-      // Where nobody could be elected, who leads goes on answering reads.
+      // If no new leader could be elected, the current one continues to serve reads.
       if (member === undefined && this.#o.canElect?.(replica, message.from) !== false)
         letIn(replica, message.from, this.#fellowsOf(replica));
     } else if (message.type === 'question') {
@@ -256,12 +299,13 @@ export class Doubts {
     } else if (message.type === 'accepted') {
       if (member === undefined) return;
       const told = { by: message.from, promised: message.ballot };
-      // With the last of them it knows enough to ask for more; machines may come up minutes apart.
+      // Restart the timeout, since machines may come up minutes apart. After the last answer, ask
+      // for a ballot at once.
       if (this.#take(member, tell(member.doubt, told))) {
         member.askedMs = -Infinity;
         member.beganMs = nowMs;
       }
-      // Of a newer epoch, it is asked how that began.
+      // If the sender is in a later epoch, this makes the replica ask how that epoch started.
       if (message.ballot.epoch > ballot.epoch) replica.receive(message, node, nowMs);
     } else this.#hold(group, message, node, nowMs);
   }
@@ -286,7 +330,7 @@ export class Doubts {
     this.#look(group, member);
   }
 
-  /** A promise that does not count alone. */
+  /** Holds back a promise that counts only together with those of all other members. */
   #hold(group: number, message: GroupMessage, node: string, nowMs: number): void {
     const member = this.#members.get(group);
     const replica = member?.replica ?? this.#o.replicas.get(group);
@@ -295,7 +339,7 @@ export class Doubts {
     const { ballot, phase } = replica.state;
     const { promise } = found;
     if (phase === 'follower' || !sameBallot(ballot, promise.ballot)) {
-      // It tells of another ballot, and counts for none here.
+      // The promise is not for this replica's campaign, and only informs it of another ballot.
       if (promise.ballot.replica !== replica.state.group.id) replica.receive(message, node, nowMs);
       return;
     }
@@ -303,7 +347,7 @@ export class Doubts {
     this.#count(group, nowMs);
   }
 
-  /** Hands the promises on that waited, once all members have promised. */
+  /** Delivers the held promises once all members have promised. */
   #count(group: number, nowMs: number): void {
     const member = this.#members.get(group);
     const replica = member?.replica ?? this.#o.replicas.get(group);
@@ -311,10 +355,11 @@ export class Doubts {
     const held = this.#heldFor(group, replica.state.ballot);
     if (held.size === 0 || !this.#mayLead(replica, member?.doubt ?? init(false), held)) return;
     this.#held.delete(group);
-    // Who is heard first may win it the election: that has to be the one with the best log.
+    // The first promise delivered may complete a quorum, so it must be the one with the best log.
     for (const one of [...held.values()].sort(byLog)) {
       replica.receive(one.message, one.node, nowMs);
-      // It knows less to be chosen than that log leaves out: nobody leads without it.
+      // The promise omits slots beyond the candidate's commit index, so it was not counted. The
+      // candidate must not win without it.
       if (!counts(replica, one.promise.from)) break;
     }
     if (member !== undefined) this.#look(group, member);
@@ -341,7 +386,10 @@ export class Doubts {
     return lead(doubt, { members, lost, heard: [...sure, ...unsure] }) !== undefined;
   }
 
-  /** It has the log of a ballot that all have promised: its own, or one that it was asked to join. */
+  /**
+   * Ends the doubt once the replica has the log of a ballot that all members promised, as its
+   * leader or by joining it.
+   */
   #look(group: number, { replica, doubt }: Member): void {
     const { phase, logBallot } = replica.state;
     if (phase !== 'leader' && join(doubt, { ballot: logBallot }) === undefined) return;
@@ -350,13 +398,14 @@ export class Doubts {
   }
 }
 
-/** Whether a promise of this member was taken. */
+/** Whether the candidate has counted this member's promise. */
 const counts = ({ state: { phase, votes } }: Replica, from: string): boolean =>
   phase === 'leader' || votes.some((vote) => vote.from === from);
 
 /**
- * A leader that all others have joined hands over, so that this one can join the next ballot with them: what it has
- * acknowledged in this one it may have forgotten.
+ * Makes a leader step down once all other members have joined it, so that the replica in doubt can
+ * join the next ballot with them. That replica may have forgotten what it acknowledged in the
+ * current ballot.
  */
 function letIn(replica: Replica, from: string, fellows: readonly string[]): void {
   const { phase, acked, group } = replica.state;
@@ -365,7 +414,10 @@ function letIn(replica: Replica, from: string, fellows: readonly string[]): void
   if (rest.every((other) => (acked[other] ?? 0) > 0)) replica.relinquish();
 }
 
-/** It tells a replica of an epoch that it is not in yet, and does nothing else there. */
+/**
+ * Whether the message is from a later epoch. Such a message only informs the replica that the epoch
+ * exists.
+ */
 const isOfLater = (message: GroupMessage, { state }: Replica): boolean =>
   'ballot' in message && message.ballot.epoch > state.epoch;
 

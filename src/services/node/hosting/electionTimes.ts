@@ -1,12 +1,15 @@
 /**
- * How long the replicas of a node wait before they ask for a leader, and stand for one.
+ * How long a node's replicas wait before they suspect their leader and campaign.
  *
  * To avoid election livelock, a node runs at most 64 elections at once, and starting replicas wait
  * 600 ms per rank.
  */
 import type { SuspicionTimes } from '../../replica/suspicion.ts';
 
-/** Of the lease: what is left of it after an election has to be waited out anyway. */
+/**
+ * The fraction of a lease after which a silent leader is suspected. A new leader must wait out the
+ * rest of the lease anyway.
+ */
 export const suspectShare = 0.6;
 
 export function electionTimes(leaseMs: number, holdBackMs?: () => number): SuspicionTimes {
@@ -14,7 +17,7 @@ export function electionTimes(leaseMs: number, holdBackMs?: () => number): Suspi
     suspectMs: Math.ceil(leaseMs * suspectShare),
     staggerMs: 25,
     retryMs: 300,
-    // Processes of a region that begin together are all there by then.
+    // Long enough for the processes of a region that start together to all be running.
     beginMs: 600,
     ...(holdBackMs !== undefined && { holdBackMs }),
   };

@@ -1,7 +1,11 @@
 /**
- * What a node does where an operator says that members of a group are lost; see replica/force.ts and doubts.ts.
- * What must hold: the nodes that are lost are not heard with their old data any more, which is durable
- * before anything else is done; nothing is done while the archive cannot be asked what it has.
+ * The node's side of forced recovery, in which an operator declares members of a group lost. See
+ * src/services/replica/force.ts and src/services/node/hosting/doubts.ts.
+ *
+ * Invariants:
+ * - Before changing anything else, the node durably records that the lost nodes must be ignored if
+ *   they return with their old data.
+ * - Recovery from a single replica does not proceed while the archive cannot be read.
  */
 import type { State } from '../../../protocol/membership/state.ts';
 import { noop } from '../../../protocol/replication/commandLog.ts';
@@ -21,7 +25,7 @@ export interface ForcingNode {
   readonly doubts: Pick<Doubts, 'proceedWithout'> | undefined;
   readonly clock: Clock;
   readonly archive: Archive | undefined;
-  /** Of this region. */
+  /** This region's identity. */
   readonly owner: ArchiveOwner;
   readonly others: Pick<OtherLogs, 'giveUp'> | undefined;
 }
@@ -52,10 +56,14 @@ async function fromCopy(group: number, op: Force, node: ForcingNode): Promise<Ca
   return refused('its members have changed, or a lease may still be valid: try again');
 }
 
-/** What the copy lacks of the slots up to `begins`, of which the archive has a snapshot and no entries. */
+/**
+ * The commands that the replica lacks up to `begins`, the slot of the archive's first snapshot. The
+ * archive has no entries for them.
+ */
 function unlisted(group: number, { epoch, opened, commit, log }: State, begins: number): Command[] {
   if (begins <= commit) return [];
-  // The first slot of a child changes no item, whoever filled it: see births.ts.
+  // A child's first slot changes no item, whichever leader filled it: see
+  // src/services/node/hosting/births.ts.
   const isUnwritten = epoch === 1 && opened > 0 && commit === opened;
   if (isUnwritten && begins === commit + 1) return [log.length > commit ? log.at(begins) : noop];
   throw new Error(

@@ -14,7 +14,7 @@ export interface HeartbeatsOptions {
   readonly clock: Pick<Clock, 'nowMs' | 'after'>;
   /** The shortest lease that any node grants. */
   readonly leaseMs: () => number;
-  /** Each leader addresses its own followers. */
+  /** Sends the heartbeats of all leaders on this node, each to its own followers. */
   readonly send: () => void;
 }
 

@@ -1,7 +1,11 @@
 /**
- * The replicas that a node holds, of whatever groups. What must hold: there is one of a group at
- * most; which one it is stands in the log before it answers anything; a node that lost its log
- * holds none, until it is asked to build some, and those have new names.
+ * Manages the life cycle of all replicas on a node.
+ *
+ * Invariants:
+ * - A node has at most one replica of each group.
+ * - A replica's ID is in the log before the replica answers any message.
+ * - A node that has lost its log has no replicas until it is asked to build some, and those get new
+ *   IDs.
  */
 import type { Configuration } from '../../../protocol/membership/state.ts';
 import { ItemsDamaged } from '../../../storage/items/itemCodec.ts';
@@ -35,10 +39,13 @@ import type { OwnIdentity } from '../disk/ownIdentity.ts';
 import { Ticks } from './timerWheel.ts';
 import { Turns } from '../../replica/copying/turns.ts';
 
-/** Between two looks at those replicas that have something to do. */
+/** The interval between ticks of the replicas that have work to do. */
 export const tickMs = 100;
 
-/** Copies of items that a node makes at once, and that it serves: each holds some 4 MB. */
+/**
+ * The most item snapshots that a node receives at once, and the most that it sends. Each takes
+ * about 4 MB of memory.
+ */
 export const copiesMax = 16;
 
 const endBytes = recordBytes(replicaRecord('').body.length);
@@ -47,25 +54,40 @@ export interface HostingOptions {
   readonly region: RegionConfig;
   readonly node: string;
   readonly storage: NodeStorage;
-  /** The name of the node's disk; `bears`: to be called before it bears a group. */
+  /**
+   * The node's identity, which names its disk and records that it hosts groups that the config does
+   * not list.
+   */
   readonly own?: Pick<OwnIdentity, 'disk' | 'bears' | 'hasForgotten'>;
   readonly clock: Clock;
-  /** Of the node; alone a replica takes each round by itself. */
+  /**
+   * The node's batched lease rounds. Without them, each replica handles its lease messages
+   * individually.
+   */
   readonly leases?: LeaseRounds;
-  /** How long leases may still hold that an earlier process granted; see ownIdentity.ts. */
+  /**
+   * How long leases granted by an earlier process may remain valid: see
+   * src/services/node/disk/ownIdentity.ts.
+   */
   readonly earlierGrantMs?: number;
   readonly send: (node: string, group: number, message: GroupMessage) => void;
   readonly dirty: (replica: Replica) => void;
-  /** How much later than others this node stands for election now. */
+  /** How much later than other nodes this node currently campaigns. */
   readonly holdBackMs?: () => number;
-  /** Whether an election can be won in its group, by all `but` one member; see fullDisks.ts. */
+  /**
+   * Whether the replica's group can elect a leader, optionally without one member: see
+   * src/services/node/disk/fullDisks.ts.
+   */
   readonly canElect?: (replica: Replica, but?: string) => boolean;
-  /** Whether another node answers this one. */
+  /** Whether another node is responding to this one. */
   readonly reaches?: (node: string) => boolean;
-  /** The last slot of a group that the archive lists, where this node leads it; see archiver.ts. */
+  /**
+   * The last archived slot of a group that this node leads: see
+   * src/services/node/archiving/archiver.ts.
+   */
   readonly archivedOf?: (group: number) => number;
   readonly trace?: RegionTrace;
-  /** Told once of each group whose items here are not as they were written; see `damaged`. */
+  /** Called once for each group whose items on this node are found to be damaged. */
   readonly damaged?: (group: number, error: Error) => void;
   readonly limits?: Limits;
 }
@@ -76,19 +98,22 @@ export class Hosting {
   readonly #elections: Elections;
   readonly #ticks = new Ticks(tickMs);
   readonly #changing = new ByGroup();
-  /** Replicas that are being written down. */
+  /** The first records of new replicas, while they are being written. */
   readonly #beginning = new Map<number, GroupRecord>();
   readonly #groups: KnownGroups;
   readonly copies: Copies = { made: new Turns(copiesMax), served: new Turns(copiesMax) };
   readonly #damaged: DamagedGroups;
-  /** Of the damaged: their logs may be all that any node has left of them. */
+  /**
+   * The groups whose items are missing. Their logs are retained, since they may be the last copy on
+   * any node.
+   */
   readonly #itemless = new Set<number>();
   readonly #nodeOf: ReturnType<typeof nodesOf>;
   readonly #zoneOf: (node: string) => string;
 
   readonly #leases: LeaseRounds;
   readonly #short: () => readonly number[];
-  /** Replicas here that may have forgotten what they promised; they are none of `replicas`. */
+  /** The local replicas that may have forgotten their promises. They are not in `replicas`. */
   readonly doubts: Doubts;
   readonly births: Births;
 
@@ -115,7 +140,7 @@ export class Hosting {
       replicas,
       storage: o.storage,
       doubtful: () => this.doubts.waiting,
-      bears: (number, id, members) =>
+      tryCreate: (number, id, members) =>
         this.#groups.bear({ number, id, members, inDoubt: true }) !== undefined,
       host: (number, begun) =>
         this.#host(this.#groups.all.get(number)!, begun.id, { ...begun, begun }),
@@ -126,7 +151,10 @@ export class Hosting {
     this.#damaged = new DamagedGroups({ storage, replicas, doubts, births, tell });
   }
 
-  /** `fresh`: the region begins, and this node with it. */
+  /**
+   * Starts the replicas recorded in the log. `fresh` means that this node is starting as part of a
+   * new region.
+   */
   async begin(fresh: boolean): Promise<void> {
     const { storage } = this.#o;
     await storage.endAgain();
@@ -134,13 +162,14 @@ export class Hosting {
     const written: Promise<unknown>[] = [];
     for (const group of this.#groups.all.values()) {
       if (this.replicas.has(group.number) || this.doubts.replicaOf(group.number)) continue;
-      // A group in quarantine gets no replica, or one in doubt: it neither serves nor counts.
+      // A quarantined group gets either no replica or one in doubt, so it neither serves clients
+      // nor counts in a quorum.
       const isDoubtful = storage.modeOf(group.number) === 'quarantined';
       const replica = isDoubtful
         ? storage.doubt(group.number)
         : namedReplica(this.#o, group, fresh);
       if (replica === '') continue;
-      // A name begins a replica: to a log that holds one already it would be its end.
+      // A replica record starts a new replica, so writing one for an existing replica would end it.
       if (storage.replicaOf(group.number) === undefined && !storage.holds(group.number)) {
         written.push(storage.log.append(entryOf(group.number, replicaRecord(replica))));
       }
@@ -158,26 +187,32 @@ export class Hosting {
     await Promise.all(written);
   }
 
-  /** As in quarantine: its fellows have what it lost, and another one is built here. */
+  /**
+   * Treats a group with missing items like a quarantined one: the other members have the data, and
+   * a new replica is built here.
+   */
   #lost(number: number, error: ItemsLost): void {
     this.#itemless.add(number);
     this.#damaged.add(number, error);
   }
 
-  /** A process may end after its replica and before the items: nobody would ask for them again. */
+  /**
+   * A process may exit after ending a replica but before deleting its items, and no request would
+   * ever delete them.
+   */
   #forgetEnded(): void {
     const { storage } = this.#o;
     const left = storage.groupsLeft.filter((number) => number > placedAfter);
     for (const number of left) this.#forgetSoon(number);
   }
 
-  /** Nobody waits for it: the items may be many. */
+  /** Deletes a group's items in the background, since there may be many. */
   #forgetSoon(number: number): void {
     const forget = async (): Promise<void> => {
-      // One that was built meanwhile has items of its own.
+      // A replica that was built meanwhile has its own items.
       if (!this.replicas.has(number)) await this.#o.storage.forget(number);
     };
-    // Where it fails the storage has told it.
+    // The storage reports any failure itself.
     this.#changing.inTurn(number, forget).catch(() => undefined);
   }
 
@@ -242,7 +277,7 @@ export class Hosting {
     return replica;
   }
 
-  /** To be called every `tickMs`. */
+  /** Call this every `tickMs`. */
   tick(nowMs: number): void {
     this.#ticks.run(nowMs, (group) => {
       return this.replicas.get(group)?.tick(nowMs) ?? this.doubts.tick(group, nowMs);
@@ -254,21 +289,22 @@ export class Hosting {
   }
 
   /**
-   * A replica that copies the group's log from another node, to become a member of a next epoch:
-   * the one that waits already, or a new one in the place of one that is out. Undefined where a
-   * member is here.
+   * Makes a replica copy the group's log from another node, so that it can become a member of a
+   * later epoch. Reuses a replica that is already waiting to join, or else creates one. Returns its
+   * ID, or undefined if this node already has a member.
    */
   build(number: number, source: string): Promise<string | undefined> {
     return this.#changing.inTurn(number, async () => {
       const group = this.#groups.join(number);
-      // Whoever asks has looked long ago: this may be all that is left of what a member has promised.
+      // The request may be based on stale status, and a replica in doubt may hold the only record
+      // of a member's promises.
       if (group === undefined || this.doubts.isWaitingMember(number)) return undefined;
       let here = this.replicas.get(number);
       if (here === undefined) {
         const id = newReplica(this.#o.node);
         this.births.forget(number);
         await this.doubts.end(number);
-        // What one before it applied may be damaged, or ahead of what this one copies.
+        // An earlier replica's items may be damaged, or ahead of the log that the new one copies.
         await this.#o.storage.forget(number);
         this.#damaged.delete(number);
         if (number > placedAfter) await this.#o.own?.bears();
@@ -293,7 +329,7 @@ export class Hosting {
       if (!isMeant || group === undefined || this.#damaged.has(number)) return false;
       const chosen = old.chosenLog;
       await this.#end(number);
-      // A log replica has no items for the slots that it has dropped.
+      // A log replica has no items for the slots that it has truncated.
       const hasItems = storage.itemsOf(number).applied >= chosen.base;
       if (!hasItems) await storage.forget(number);
       const id = newReplica(node);
@@ -315,8 +351,9 @@ export class Hosting {
   }
 
   /**
-   * A member of a group that is made now begins here, if it was meant for this disk, which never had
-   * to do with that number: spec Placement, `Bear`. Tells whether it is here.
+   * Creates an initial member of a new group, if that member was assigned to this disk and the disk
+   * has never seen the group's number. This is `Bear` in specs/placement/Placement.tla. Returns
+   * whether the member now exists here.
    */
   bear(number: number, members: readonly string[]): Promise<boolean> {
     return this.#changing.inTurn(number, async () => {
@@ -331,13 +368,13 @@ export class Hosting {
     });
   }
 
-  /** Nothing of the group is here any more, and never will be. */
+  /** Permanently removes a group's replica and items from this node. */
   drop(number: number): Promise<boolean> {
     return this.#changing.inTurn(number, async () => {
       if (number <= placedAfter) return false;
       if (this.#groups.drop(number) || this.#o.storage.modeOf(number) === 'quarantined')
         await this.#end(number);
-      // Also of a replica that ended before: its items may be there still.
+      // Delete the items even if the replica ended earlier, since they may still exist.
       await this.#o.storage.forget(number);
       this.#groups.forget(number);
       this.#damaged.delete(number);
@@ -346,7 +383,7 @@ export class Hosting {
     });
   }
 
-  /** Whether the group is known to be no more, here or elsewhere. */
+  /** Whether the group is known to have been deleted, rather than moved to another node. */
   hasDropped(number: number): boolean {
     return this.#groups.hasDropped(number);
   }
@@ -362,19 +399,20 @@ export class Hosting {
   }
 
   /**
-   * A replica that is in no epoch any more ends, or one whose copy is given up, and what it would
-   * serve with it; not one that has entered another epoch than the asker saw. Without a name: what
-   * remains of one.
+   * Ends a replica that is no longer a member, or whose build was abandoned, and deletes its items.
+   * Does nothing if the replica is in another epoch than the caller observed. If `replica` is '',
+   * this removes a group's leftover damaged data.
    */
   retire(number: number, replica: string, epoch: number): Promise<boolean> {
     return this.#changing.inTurn(number, async () => {
       const here = this.replicas.get(number) ?? this.doubts.replicaOf(number);
       const isMeant = here?.state.group.id === replica && here.state.epoch === epoch;
       if (!isMeant && !(replica === '' && this.remains.includes(number))) return false;
-      // Its number may be known by nothing but the record that was lost.
+      // The lost record may have been the only one that mentioned this group.
       this.#groups.join(number);
       await this.#end(number);
-      // To remove what is damaged may end the whole store: that waits until its place is needed.
+      // Deleting damaged items may bring down the whole store, so that waits until the group is
+      // rebuilt here or dropped.
       if (!this.#damaged.has(number)) this.#forgetSoon(number);
       this.#itemless.delete(number);
       if (!isMeant) this.#damaged.delete(number);
@@ -382,24 +420,29 @@ export class Hosting {
     });
   }
 
-  /** The groups whose records or items here were found damaged, and that are not built anew. */
+  /** The groups whose records or items on this node are damaged and have not been rebuilt yet. */
   get damagedGroups(): readonly number[] {
     return this.#damaged.among(this.#groups.all.keys());
   }
 
-  /** See damagedGroups.ts. */
+  /**
+   * The groups that have damaged data here but no replica: see
+   * src/services/node/hosting/damagedGroups.ts.
+   */
   get remains(): readonly number[] {
     return this.#damaged.remains;
   }
 
   /**
-   * What a replica holds was found damaged, as a client read it or another node copied it. It stops,
-   * and keeps every byte: whether others are whole it cannot know (src/protocol/repair.ts), and has
-   * it given up by who does. The last one of its group that holds items serves what is not damaged:
-   * nobody has it else. Tells whether it has stopped.
+   * Handles damage found in a replica's items by a client's read or another node's copy. The
+   * replica stops but keeps all of its data, because it cannot know whether the others are intact
+   * (src/protocol/repair.ts). The control plane, which does know, retires it. A group's only
+   * storage replica continues to serve its undamaged items, since no other node has them. Returns
+   * whether the replica has stopped.
    */
   damaged(replica: Replica, error: ItemsDamaged): boolean {
-    // A read may end long after its replica: that says nothing of one that was built since.
+    // A read may finish long after its replica has ended, which says nothing about a replica built
+    // since.
     if (this.replicas.get(replica.group) !== replica) return true;
     this.#damaged.add(replica.group, error);
     if (replica.state.group.storage.length <= 1) return false;
@@ -407,36 +450,40 @@ export class Hosting {
     return true;
   }
 
-  /** Groups whose replicas here have stopped, and keep all they have. */
+  /** The groups whose replicas have stopped because of damage, and keep all of their data. */
   get stoppedGroups(): readonly number[] {
     return this.#damaged.stopped;
   }
 
-  /** The name of the node's disk, '' where it bears no groups. */
+  /** The name of the node's disk, or '' if the node cannot create groups. */
   get disk(): string {
     return this.#o.own?.disk ?? '';
   }
 
-  /** Groups with a replica here in which a log replica has taken the place of a copy. */
+  /** The groups with a replica here in which a log replica has replaced a storage replica. */
   get shortGroups(): readonly number[] {
     return this.#short();
   }
 
-  /** What truncation writes again: an image of each replica, and the end of each group that is no more. */
+  /**
+   * The bytes that truncation rewrites: an image of each replica, and an end record for each former
+   * group.
+   */
   get carriedBytes(): number {
     let bytes = this.#groups.knownCount * endBytes;
     for (const { records } of this.replicas.values()) bytes += records.carriedBytes;
     return bytes;
   }
 
-  /** Of a group: what may leave the disk, and what is written again in its place. */
+  /** Which of a group's records truncation may remove, and the record to write in their place. */
   keptOf(number: number): Kept {
     const replica = this.replicas.get(number);
     if (replica !== undefined) return replica.records.kept(replica.state);
-    // As in quarantine: whoever has it built anew knows that others are whole, and this node does not.
+    // As in quarantine, retain everything: only the control plane knows whether the other replicas
+    // are intact.
     const isNeeded = this.#itemless.has(number) || this.births.isAwaited(number);
     const all = isNeeded ? 0 : Number.MAX_SAFE_INTEGER;
-    // A name that was written down just now is not taken back.
+    // Truncation must not undo a replica record that has just been written.
     const image = entryOf(number, this.#beginning.get(number) ?? replicaRecord(''));
     return { archived: all, snapshot: all, needed: all, image };
   }
@@ -457,9 +504,10 @@ function namedReplica(
 ): string {
   const named = storage.replicaOf(number);
   if (named !== undefined) return named;
-  // A disk that has forgotten groups begins no region, whatever it is told: it may have lost this member.
+  // A disk that has lost track of groups never bootstraps, even if told to, because it may have
+  // lost this member.
   const begins = fresh && own?.hasForgotten !== true;
-  // A log of the time when it did not say whose it is.
+  // Logs of earlier versions do not name their replica, so the config does.
   const known = begins || storage.holds(number);
   return (known && members.find((member) => member.node === node)?.replica) || '';
 }

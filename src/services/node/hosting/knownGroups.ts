@@ -1,6 +1,9 @@
 /**
- * The groups that a node may hold a replica of: those of the config, and those that were made while the
- * region ran. What must hold: a disk bears a number once at most (specs/placement, `Bear` and `Drop`).
+ * The groups of which a node may hold a replica: those in the config, and those created at run
+ * time.
+ *
+ * Invariant: a disk creates an initial member of each group at most once (`Bear` and `Drop` in
+ * specs/placement/Placement.tla).
  */
 import { bear, drop } from '../../../protocol/placement.ts';
 import type { Disk } from '../../../protocol/placement.ts';
@@ -11,19 +14,22 @@ import type { NodeStorage } from '../disk/nodeStorage.ts';
 
 interface Bearing {
   readonly number: number;
-  /** The replica that would begin here. */
+  /** The ID of the replica to create. */
   readonly id: string;
   readonly members: readonly string[];
-  /** It may begin in doubt, on a log that has lost records. */
+  /** Whether the replica may start in doubt, if the log has lost records. */
   readonly inDoubt: boolean;
 }
 
 export class KnownGroups {
   readonly #storage: NodeStorage;
   readonly #groups: Map<number, GroupConfig>;
-  /** Numbers beyond the config that this disk has borne or dropped: it bears none of them again. */
+  /** The run-time groups that this disk has held or dropped. It never creates any of them again. */
   #known: ReadonlySet<number> = new Set();
-  /** Of them, those that this process was told to drop; the log has the same of a replica that moved away. */
+  /**
+   * The groups that this process was told to drop. The log cannot distinguish them from replicas
+   * that moved away.
+   */
   readonly #dropped = new Set<number>();
 
   constructor(configured: readonly GroupConfig[], storage: NodeStorage) {
@@ -35,7 +41,10 @@ export class KnownGroups {
     return this.#groups;
   }
 
-  /** Of each of them the log keeps a record for good. */
+  /**
+   * The number of run-time groups known to this disk. The log retains a record of each of them for
+   * ever.
+   */
   get knownCount(): number {
     return this.#known.size;
   }
@@ -44,17 +53,21 @@ export class KnownGroups {
     return { known: this.#known, held: new Set(this.#groups.keys()) };
   }
 
-  /** Groups that were made while the region ran stand in the log alone. */
+  /** Loads the groups that were created at run time, which only the log lists. */
   findPlaced(): void {
     this.#known = new Set(this.#storage.groups.filter((number) => number > placedAfter));
-    // Whoever splits has the smaller number, and is to be there first.
+    // A parent has a lower number than its children, and must start before them.
     for (const number of [...this.#known].sort((a, b) => a - b)) {
-      // Later members are in its records, and who waits to be one is in no epoch.
+      // The initial members are not needed: the group's records list the current ones, and a
+      // replica that waits to join has none.
       if (this.#storage.replicaOf(number) !== '') this.#groups.set(number, placedGroup(number, []));
     }
   }
 
-  /** One that was made while the region runs may come here later. */
+  /**
+   * Returns a group's config. An unknown run-time group is registered, since its replicas can move
+   * to this node.
+   */
   join(number: number): GroupConfig | undefined {
     const group = this.#groups.get(number);
     if (group !== undefined || number <= placedAfter) return group;
@@ -65,12 +78,15 @@ export class KnownGroups {
     return placed;
   }
 
-  /** Undefined: not here, now and for ever. */
+  /**
+   * Registers the creation of an initial member. Returns undefined if this disk must never create
+   * it.
+   */
   bear({ number, id, members, inDoubt }: Bearing): GroupConfig | undefined {
     const storage = this.#storage;
     const borne = bear({ id, ...this.#disk }, { number, members });
     if (borne === undefined || number <= placedAfter) return undefined;
-    // Of a log that has lost records nobody knows which numbers they were about.
+    // If the log has lost records, they may have been about this group.
     if (storage.modeOf(number) !== 'up' && !(inDoubt && storage.doubtNew(number))) return undefined;
     const group = placedGroup(number, members);
     this.#known = borne.known;
@@ -78,14 +94,14 @@ export class KnownGroups {
     return group;
   }
 
-  /** The number is never borne here from now on. Tells whether that is news. */
+  /** Records that this disk must never create the group. Returns whether that changed anything. */
   drop(number: number): boolean {
     const dropped = drop({ id: '', ...this.#disk }, { number });
     if (dropped !== undefined) this.#known = dropped.known;
     return dropped !== undefined;
   }
 
-  /** Once nothing of a dropped group is left on the disk. */
+  /** Call this once all data of a dropped group has been deleted. */
   forget(number: number): void {
     this.#groups.delete(number);
     this.#dropped.add(number);

@@ -1,8 +1,11 @@
-/** The replicas of a node by their groups: whoever looks at thousands of them asks first whether any came or went. */
+/**
+ * A node's replicas by group number. A change counter lets callers skip a scan of thousands of
+ * replicas if none was added or removed.
+ */
 import type { Replica } from '../../replica/replica.ts';
 
 export class Replicas extends Map<number, Replica> {
-  /** How often one was put here, or taken away. */
+  /** The number of insertions and deletions so far. */
   changes = 0;
 
   override set(group: number, replica: Replica): this {

@@ -1,24 +1,33 @@
 /**
- * Which groups of a node are looked at in a round: those that something has happened to, and those
- * whose time has come. What must hold: one that was woken is looked at in the next round, one that
- * rests in the first round after the time it named, or earlier; until then it costs nothing.
+ * A timer wheel that selects the groups to tick in each round: those that were woken, and those
+ * whose deadline has come.
+ *
+ * Invariants:
+ * - A woken group is ticked in the next round.
+ * - A sleeping group is ticked no later than the first round after its deadline, and costs nothing
+ *   until then.
  *
  * Every group is woken at least every 6.4 seconds, and periodic work aligns to 50 ms. Code that
  * gives a replica work must wake it, and code that visits all groups should read `lasting` rather
  * than `state`.
  */
 
-/** Whoever rests longer than so many rounds is looked at all the same. */
+/**
+ * The size of the wheel. A group is ticked after this many rounds even if its deadline is later.
+ */
 const roundsMax = 64;
 
 export class Ticks {
   readonly #roundMs: number;
   #round = 0;
-  /** Those that are looked at in the next round. */
+  /** The groups to tick in the next round. */
   #awake: number[] = [];
-  /** Those that rest, by the round in which their time comes; a group may stand in several. */
+  /**
+   * The sleeping groups, by the round in which they are due. A group may have stale entries in
+   * other slots.
+   */
   readonly #resting = Array.from({ length: roundsMax }, (): number[] => []);
-  /** By group: the one round that counts; 0: the next one. */
+  /** For each group, the round in which it is really due, or 0 for the next round. */
   readonly #roundOf: (number | undefined)[] = [];
 
   constructor(roundMs: number) {
@@ -31,7 +40,10 @@ export class Ticks {
     this.#awake.push(group);
   }
 
-  /** Looks at each group that is due; it tells until when it rests, or that there is none any more. */
+  /**
+   * Ticks each group that is due. The callback returns the group's next deadline, or undefined if
+   * the group is gone.
+   */
   run(nowMs: number, look: (group: number) => number | undefined): void {
     const due = this.#due(Math.floor(nowMs / this.#roundMs));
     for (const group of due) this.#roundOf[group] = undefined;
@@ -44,7 +56,7 @@ export class Ticks {
   #due(round: number): readonly number[] {
     const due = this.#awake;
     this.#awake = [];
-    // After a pause of the process all of them are due.
+    // After a long pause of the process, one revolution covers all groups.
     let passed = Math.max(this.#round, round - roundsMax);
     while (passed < round) {
       passed += 1;
@@ -62,7 +74,7 @@ export class Ticks {
   }
 
   #rest(group: number, untilMs: number): void {
-    // It was woken meanwhile.
+    // The group was woken during this round.
     if (this.#roundOf[group] === 0) return;
     const round = Math.floor(Math.min(untilMs / this.#roundMs, this.#round + roundsMax - 1));
     if (round <= this.#round) return this.wake(group);

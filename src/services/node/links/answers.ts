@@ -1,4 +1,6 @@
-/** Answers to clients: those of one turn leave in one frame, unless there are too many. */
+/**
+ * Batches the responses to clients. Those of one event loop turn share a frame, up to a size limit.
+ */
 import { ByteWriter } from '../../../world/bytes.ts';
 import type { Link } from '../../../world/wire.ts';
 import { frameBytesEnough, writeResponse } from '../../requests/requestCodec.ts';

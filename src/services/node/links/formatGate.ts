@@ -1,6 +1,9 @@
 /**
- * The one gate for all that earlier programs would misread: src/protocol/deployment.ts decides, this
- * performs. What must hold: others are told, and writes are taken by, only what the node's folder keeps.
+ * The single gate for all writes that earlier versions would misread. It runs the protocol of
+ * src/protocol/deployment.ts.
+ *
+ * Invariant: the node announces a format, and accepts writes in it, only after persisting it in its
+ * data directory.
  */
 import { hear, init, pin, start, write } from '../../../protocol/deployment.ts';
 import type { Kept, State, Told } from '../../../protocol/deployment.ts';
@@ -12,16 +15,18 @@ import type { OwnIdentity } from '../disk/ownIdentity.ts';
 export interface FormatGateOptions {
   readonly region: RegionConfig;
   readonly node: string;
-  readonly own: Pick<OwnIdentity, 'formats' | 'keepFormats'>;
-  /** Others are to be told again. */
+  readonly own: Pick<OwnIdentity, 'formats' | 'persistFormats'>;
+  /**
+   * Called when the persisted formats have changed, and must be announced to the other nodes again.
+   */
   readonly changed: () => void;
-  /** Whether a link that a node has made to this one is open. */
+  /** Whether a connection from the given node to this one is open. */
   readonly speaks: (node: string) => boolean;
 }
 
 export class FormatGate {
   readonly #o: FormatGateOptions;
-  /** What each has told last. */
+  /** The formats that each node last announced. */
   readonly #met = new Map<string, Told>();
   #state: State;
   #kept: Kept;
@@ -33,7 +38,10 @@ export class FormatGate {
     this.#state = this.#anew(this.#kept);
   }
 
-  /** As after a start, with all heard again that count: one that leaves counts only as long as it speaks. */
+  /**
+   * Rebuilds the state as if after a restart, and replays the announcements. A node that is leaving
+   * the region counts only while it is connected.
+   */
   #anew({ pinned, inUse }: Kept): State {
     const { region, node, speaks } = this.#o;
     const others = region.nodes
@@ -55,7 +63,10 @@ export class FormatGate {
     this.#step(hear(this.#state, node, told));
   }
 
-  /** Why something may not be written now; undefined: it may. To ask begins to bring its format into use. */
+  /**
+   * Why a feature may not be written yet, or undefined if it may. Calling this starts enabling the
+   * feature's format.
+   */
   whyNot(name: FormatName): string | undefined {
     const format = formatOf(name);
     if (write(this.#kept, format)) return undefined;
@@ -76,14 +87,14 @@ export class FormatGate {
     const { pinned, inUse } = state;
     if (this.#isKeeping || (pinned === this.#kept.pinned && inUse === this.#kept.inUse)) return;
     this.#isKeeping = true;
-    this.#o.own.keepFormats({ pinned, inUse }).then(
+    this.#o.own.persistFormats({ pinned, inUse }).then(
       () => {
         this.#isKeeping = false;
         this.#kept = { pinned, inUse };
         this.#o.changed();
         this.#step(this.#state);
       },
-      // Where the disk takes nothing now, the next step tries again.
+      // If the disk rejects the write, the next step retries it.
       () => (this.#isKeeping = false),
     );
   }

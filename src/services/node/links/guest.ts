@@ -1,7 +1,10 @@
 /**
- * Who is at the other end of a link that came in, and what of its frames is still to come. What must
- * hold: one of another region brings nothing but its greeting; a client of one is told of which region
- * this node is, since it would wait in vain for a reason otherwise.
+ * The state of an inbound connection: who is at the other end, and any partly received frame.
+ *
+ * Invariants:
+ * - Nothing but the greeting is read from a sender in another region.
+ * - A client of another region is sent this node's region name, so that it can report why it was
+ *   rejected.
  */
 import { ByteWriter, Malformed } from '../../../world/bytes.ts';
 import type { Identity } from '../../../world/keys.ts';
@@ -18,32 +21,36 @@ import { countedMs } from '../../region/leaseTerms.ts';
 import type { Terms } from '../../region/terms.ts';
 import { greetingId, writeResponse } from '../../requests/requestCodec.ts';
 
-/** One whose terms differ too much, or are not known yet, is not heard. */
+/**
+ * An inbound connection. A peer's messages are not delivered while its handshake is missing or
+ * incompatible.
+ */
 export class Guest {
   readonly hello: Hello;
   readonly leases = new LeaseReader();
-  /** It was told so, its link is closing, and nothing that it brings is read. */
+  /** The client has been rejected. Its connection is closing, and none of its frames are read. */
   readonly refused: boolean;
   readonly #assembly = new Assembly();
   readonly #introductions: Introductions;
   #isMet = false;
   #isEarly = false;
-  /** Its link is closing. */
+  /** The handshake was rejected, and the connection is closing. */
   #isUnheard = false;
-  /** Whether it has an archive, if this node has one. */
+  /** False if this node has an archive and the peer does not. */
   #archives = true;
-  /** By how much sooner than it would a leader here lets go of what this node grants. */
+  /** How much earlier than usual a local leader must stop relying on this peer's lease grants. */
   #soonerMs = 0;
 
-  constructor(hello: Hello, refused: boolean, introductions: Introductions) {
+  constructor(hello: Hello, refused: boolean, handshakes: Introductions) {
     this.hello = hello;
     this.refused = refused;
-    this.#introductions = introductions;
+    this.#introductions = handshakes;
   }
 
   /**
-   * Of a node: what is whole now of what it sends to replicas; undefined: there is nothing. What is
-   * too early to be heard is brought again.
+   * Handles a frame from a peer. Returns a complete batch of replica messages, or undefined if
+   * there is none yet. If the frame must wait until the region's identity is known, `again` is
+   * called then.
    */
   brought(frame: Buffer, again: () => void): Buffer | undefined {
     if (this.#isUnheard) return undefined;
@@ -72,8 +79,9 @@ export class Guest {
   }
 
   /**
-   * A message as this node may take it: a grant counts no longer than who gave it keeps it; a leader
-   * that has no archive does not know what has to be archived before it may go.
+   * Adapts a message to the peer's config, or drops it. A grant is shortened to the time for which
+   * the grantor honours it. A truncation floor from a leader without an archive is dropped, since
+   * that leader does not know what must be archived first.
    */
   taken(message: GroupMessage): GroupMessage | undefined {
     if (message.type === 'floor' && !this.#archives) return undefined;
@@ -81,25 +89,31 @@ export class Guest {
     return { ...message, sentAtMs: this.countedMs(message.sentAtMs) };
   }
 
-  /** From when a grant counts that was asked for at a time. */
+  /** The effective start of a lease grant that was requested at `sentAtMs`. */
   countedMs(sentAtMs: number): number {
     return sentAtMs - this.#soonerMs;
   }
 }
 
-/** Who has keys speaks for himself alone; nodes ask each other what the control plane asks, too. */
+/**
+ * Whether a greeting matches the sender's certificate. A peer may use only its own name. Nodes may
+ * also send control plane requests.
+ */
 function isTrue({ role, from }: Hello, identity: Identity | undefined): boolean {
   if (identity === undefined || role === 'client') return true;
   if (role === 'peer') return identity.role === 'node' && identity.name === from;
   return identity.role !== 'client';
 }
 
-/** What the first frame of a link tells; one that is no greeting closes it by what this throws. */
+/**
+ * Handles the first frame of a connection. Throws if it is not a valid greeting, which closes the
+ * connection.
+ */
 export function welcome(
   content: Uint8Array,
   link: Link,
   { region, nodes }: RegionConfig,
-  introductions: Introductions,
+  handshakes: Introductions,
 ): Guest {
   const hello = readHello(content);
   if (!isTrue(hello, link.identity))
@@ -114,5 +128,5 @@ export function welcome(
     link.send(answer.take());
     link.close();
   }
-  return new Guest(hello, refused, introductions);
+  return new Guest(hello, refused, handshakes);
 }

@@ -1,6 +1,9 @@
 /**
- * What comes in over the links of a node. What must hold: who speaks is known before anything is
- * read; what is no message of this region, or of a node that is not heard, closes the link.
+ * Receives and dispatches the frames of a node's inbound connections.
+ *
+ * Invariants:
+ * - The sender is identified before any of its messages are read.
+ * - A malformed frame, or one from another region or a rejected node, closes the connection.
  */
 import { ByteReader, Malformed } from '../../../world/bytes.ts';
 import type { Link, LinkEvents } from '../../../world/wire.ts';
@@ -18,21 +21,24 @@ import type { Clock } from '../../../world/clock.ts';
 import type { RegionConfig } from '../../region/regionConfig.ts';
 import type { RegionTrace } from '../../replica/replicationTrace.ts';
 
-/** Takes what a node sent to the replicas of a group; leases with the round that they came in. */
+/**
+ * Delivers a peer's message to a group's local replica. A lease message comes with the round that
+ * carried it.
+ */
 export type Take = (group: number, message: GroupMessage, node: string, round?: LeaseRound) => void;
 
 export interface InboxOptions {
   readonly region: RegionConfig;
-  readonly introductions: Introductions;
+  readonly handshakes: Introductions;
   readonly tokens: RegionTrace['tokens'];
   readonly clock: Clock;
-  /** Asked once for each frame. */
+  /** Returns the function that delivers messages. Called once per frame. */
   readonly taking: () => Take;
-  /** Whether what a node sends is for the replicas here. */
+  /** Whether a node's messages should be delivered to the local replicas. */
   readonly hears: (node: string) => boolean;
   readonly leases: SteadyLeases;
-  /** Of a client, or of the control plane. */
-  readonly requests: Pick<Requests, 'of' | 'close'>;
+  /** Handles requests from clients and the control plane. */
+  readonly requests: Pick<Requests, 'frameHandlerFor' | 'close'>;
 }
 
 export class Inbox implements LinkEvents {
@@ -46,11 +52,11 @@ export class Inbox implements LinkEvents {
 
   readonly frame = (content: Buffer, link: Link): void => {
     if (this.#closed) return;
-    const { region, introductions } = this.#o;
+    const { region, handshakes } = this.#o;
     try {
       const guest = this.#guests.get(link);
       if (guest === undefined) {
-        this.#welcome(welcome(content, link, region, introductions), link);
+        this.#welcome(welcome(content, link, region, handshakes), link);
       } else if (isBeat(content)) {
         link.send(content);
       } else {
@@ -65,13 +71,16 @@ export class Inbox implements LinkEvents {
     }
   };
 
-  /** Who is no node has his own reader from now on; one that is refused has none. */
+  /**
+   * Hands the connection of a client or the control plane to the request handler. A rejected
+   * client's frames are ignored.
+   */
   #welcome(guest: Guest, link: Link): void {
     this.#guests.set(link, guest);
     const { role } = guest.hello;
     if (role === 'peer') return;
     if (guest.refused) link.heardBy(() => undefined);
-    else link.heardBy(this.#o.requests.of(link, role === 'control'));
+    else link.heardBy(this.#o.requests.frameHandlerFor(link, role === 'control'));
   }
 
   readonly closed = (link: Link): void => {
@@ -118,7 +127,7 @@ export class Inbox implements LinkEvents {
     leases.each(all, () => each((group, message) => heard(group, message, round)));
   }
 
-  /** Nothing is read any more. */
+  /** Stops reading from all connections. */
   close(): void {
     this.#closed = true;
     this.#o.requests.close();

@@ -1,7 +1,10 @@
 /**
- * What this node and the others told each other as they met, and whether they can work together; see
- * region/terms.ts. What must hold: nothing is heard of a node whose answers together with this one's
- * could be wrong; of all nodes of a region one alone gives its history a name, so that all have one.
+ * Tracks the handshakes between this node and its peers, and decides whether their configs are
+ * compatible. See src/services/region/terms.ts.
+ *
+ * Invariants:
+ * - A peer is ignored if working with it could produce wrong results.
+ * - Only one node, the founder, assigns the region's history ID, so all nodes have the same one.
  */
 import { newHistory } from '../../../storage/identity.ts';
 import { Malformed } from '../../../world/bytes.ts';
@@ -15,9 +18,15 @@ import { disagreement, outdated, termsOf } from '../../region/terms.ts';
 import type { Terms } from '../../region/terms.ts';
 import { FormatGate } from './formatGate.ts';
 
-/** Frames that wait to be heard; more are of no use by then. */
+/**
+ * The most frames that are deferred until the region's identity is known. More would be stale by
+ * then.
+ */
 const waitingMax = 1_024;
-/** A node that is not heard asks again sooner, unless it is gone. */
+/**
+ * How long a rejection is reported. A rejected node reconnects sooner than this, unless it has
+ * stopped.
+ */
 const refusedMs = 10_000;
 
 export interface IntroductionsOptions {
@@ -26,11 +35,11 @@ export interface IntroductionsOptions {
   readonly node: string;
   readonly fresh: boolean;
   readonly own: OwnIdentity;
-  /** The terms of this node have changed: others are to be told again. */
+  /** Called when this node's handshake has changed, and must be sent to its peers again. */
   readonly changed: () => void;
-  /** See formatGate.ts. */
+  /** Whether a connection from the given node to this one is open. */
   readonly speaks: (node: string) => boolean;
-  /** Told once of each node whose config or data are others than they should be. */
+  /** Called once for each node whose config or data is incompatible. */
   readonly refused: (why: string) => void;
 }
 
@@ -45,14 +54,14 @@ export class Introductions {
   readonly formats: FormatGate;
   readonly #o: IntroductionsOptions;
   readonly #founder: string;
-  /** Of the others; undefined: a node of the time before they told. */
+  /** The handshake of each accepted peer. Undefined for an earlier version that sends none. */
   readonly #met = new Map<string, Terms | undefined>();
   readonly #refusals = new Map<string, { readonly why: string; readonly atMs: number }>();
   readonly #waiting: (() => void)[] = [];
   #terms: Terms;
-  /** The nodes whose disks are full, this one included. */
+  /** The nodes whose disks are full, including this one. */
   #full: readonly string[] = [];
-  /** The same for disks that are low on space, or full. */
+  /** The nodes whose disks are low on space or full, including this one. */
   #low: readonly string[] = [];
 
   constructor(o: IntroductionsOptions) {
@@ -62,7 +71,9 @@ export class Introductions {
     this.#terms = termsOf(o.region, o.node, o.own.history);
   }
 
-  /** The node takes part from now on; alone in its region it has nobody to wait for. */
+  /**
+   * Call this when the node starts listening. A region's only node has no handshakes to wait for.
+   */
   begin(): void {
     this.#learn(undefined);
   }
@@ -82,7 +93,7 @@ export class Introductions {
     return this.#low;
   }
 
-  /** The state of this node's disk has changed. */
+  /** Announces a change in this node's free disk space to its peers. */
   announceDisk(disk: DiskTerms): void {
     this.#noteDisk(this.#o.node, disk);
     this.#o.changed();
@@ -93,7 +104,7 @@ export class Introductions {
     this.#low = withOrWithout(this.#low, node, isLow || isFull);
   }
 
-  /** Why nodes are not heard. */
+  /** Why peers are currently being rejected or deferred. */
   get refusals(): readonly string[] {
     const sinceMs = this.#o.clock.nowMs() - refusedMs;
     const all = [...this.#refusals.values()].flatMap(({ why, atMs }) => {
@@ -104,13 +115,16 @@ export class Introductions {
     return [...all, `${waits}. Start ${this.#founder}.`];
   }
 
-  /** The least time that a leader here counts on the grants of any other node. */
+  /** The shortest time for which a local leader can rely on any peer's lease grant. */
   get leaseMs(): number {
     const all = [...this.#met.values()].flatMap((theirs) => theirs ?? []);
     return Math.min(this.#terms.leaseMs, ...all.map((theirs) => countedMs(this.#terms, theirs)));
   }
 
-  /** A node told its terms, or is too old to. Gives why it is not heard; undefined: it is. */
+  /**
+   * Handles a peer's handshake, which is undefined for an earlier version. Returns why the peer is
+   * rejected, or undefined if it is accepted.
+   */
   meet(node: string, theirs: Terms | undefined): string | undefined {
     const why = theirs ? disagreement(this.terms, theirs) : outdated(node, theirs, this.terms);
     if (why === undefined) {
@@ -127,15 +141,19 @@ export class Introductions {
   }
 
   /**
-   * Whether a node that begins is to hear this one later. Its data may be those of an older region,
-   * which would live on in the new one: the founder alone is believed.
+   * Whether a bootstrapping node must defer this peer's frames. The peer's data may be from an
+   * older region, which would then survive in the new one, so only the founder's history ID is
+   * trusted.
    */
   isEarly({ node, history }: Terms): boolean {
     if (!this.#o.fresh || this.#terms.history !== '') return false;
     return history !== '' && node !== this.#founder;
   }
 
-  /** Once this node was told which region it is of; in the order in which it was asked for. */
+  /**
+   * Runs the callback once this node knows its region's history ID. Callbacks run in the order of
+   * registration.
+   */
   later(hear: () => void): void {
     if (this.#waiting.length >= waitingMax)
       throw new Malformed("it has not received the region's identity yet");
@@ -146,7 +164,7 @@ export class Introductions {
     const { region, node } = this.#o;
     if (this.#terms.history !== '') return;
     if (theirs !== undefined && theirs.history !== '') return this.#name(theirs.history);
-    // A region of before there were histories, or one whose founder lost its disk as it began.
+    // The region predates history IDs, or its founder lost its disk during bootstrap.
     const isFounder = node === this.#founder && this.#met.size === region.nodes.length - 1;
     const isNamed = [...this.#met.values()].some((met) => (met?.history ?? '') !== '');
     if (isFounder && !isNamed) this.#name(newHistory());
@@ -160,7 +178,7 @@ export class Introductions {
         changed();
         for (const hear of this.#waiting.splice(0)) hear();
       },
-      // Where the disk takes nothing now, it is told again by the next link.
+      // If the disk rejects the write, the next handshake retries it.
       () => undefined,
     );
   }

@@ -1,8 +1,11 @@
 /**
- * Renewals of leases, or grants, of all groups between two nodes as one frame. From one round to the
- * next they are the same but for the time: a list that the other end has is named by its number.
- * What must hold: the reader gives what the writer was given, in order; a list is named only on the
- * link that brought it.
+ * Encodes the lease renewals, or grants, of all groups between two nodes as one frame, called a
+ * round. Consecutive rounds usually differ only in their timestamp, so a list of leases that the
+ * receiver already has is sent as just its number.
+ *
+ * Invariants:
+ * - The reader yields the messages that the writer was given, in order.
+ * - A list's number is used only on the connection that carried the list.
  *
  * Individual renewals would cost an idle node with 2,000 groups 8,000 messages per second.
  */
@@ -14,31 +17,33 @@ import { LeaseRound } from '../../replica/leaseShares.ts';
 import type { LeaseMessage } from '../../replica/leaseShares.ts';
 import { otherFrame } from '../../replica/messageCodec.ts';
 
-/** A type's number on the wire is its place here. */
+/** A type's tag on the wire is its index in this array. */
 const types = ['renew', 'grant'] as const;
-/** What one round carries; the rest goes as messages do. */
+/** The most leases in one round. Any others are sent as ordinary messages. */
 const roundMax = 65_536;
 
 interface Lease {
   readonly group: number;
   readonly ballot: Ballot;
-  /** The grantor; '' in a renewal. */
+  /** The grantor, or '' in a renewal. */
   readonly from: string;
 }
 
 const grantorOf = (message: LeaseMessage): string => (message.type === 'grant' ? message.from : '');
 
-/** Of one type, to one node. */
+/** Encodes the rounds of one message type for one peer. */
 export class LeaseWriter {
   readonly #type: LeaseMessage['type'];
-  /** What the other end has, and under which number. */
+  /** The list that the receiver has, and its number. */
   #said: readonly Lease[] = [];
   #number = 0;
-  /** The round so far: the first `count` of what was said, or a list of its own. */
+  /**
+   * The current round's list. Undefined while the round is still a prefix of the last list sent.
+   */
   #own: Lease[] | undefined;
   #count = 0;
   #sentAtMs = 0;
-  /** That have left. */
+  /** The number of rounds sent. */
   #rounds = 0;
 
   constructor(type: LeaseMessage['type']) {
@@ -53,13 +58,16 @@ export class LeaseWriter {
     return this.#rounds;
   }
 
-  /** The last round once more; nothing is in this one yet. */
+  /** Makes the current round, which must be empty, a repeat of the last one. */
   repeat(sentAtMs: number): void {
     this.#count = this.#said.length;
     this.#sentAtMs = sentAtMs;
   }
 
-  /** False where it does not go with the rest of the round. */
+  /**
+   * Returns false if the message does not fit the round, because its timestamp differs or the round
+   * is full.
+   */
   add(group: number, message: LeaseMessage): boolean {
     const { ballot, sentAtMs } = message;
     if (this.#count === 0) this.#sentAtMs = sentAtMs;
@@ -75,7 +83,7 @@ export class LeaseWriter {
     return true;
   }
 
-  /** The round as a frame; the next one begins. */
+  /** Encodes the round as a frame, and starts the next one. */
   take(): Buffer {
     if (this.#count < this.#said.length) this.#own ??= this.#said.slice(0, this.#count);
     const list = this.#own;
@@ -103,17 +111,17 @@ interface ListedLeases {
   readonly round: LeaseRound;
 }
 
-/** A round that came, with what it says of each group. */
+/** A decoded round, with an iterator over its messages. */
 export interface ReadLeases {
   readonly type: LeaseMessage['type'];
   readonly sentAtMs: number;
-  /** The same as long as the list is. */
+  /** Stays the same object for as long as the sender repeats the list. */
   readonly round: LeaseRound;
   readonly count: number;
   readonly each: (take: (group: number, message: LeaseMessage) => void) => void;
 }
 
-/** What one link has brought. */
+/** Decodes the rounds of one connection. */
 export class LeaseReader {
   readonly #lists: (ListedLeases | undefined)[] = [];
 

@@ -1,6 +1,7 @@
 /**
- * A node's links, those that it makes and those that come in, with what nodes tell each other as they
- * meet. What must hold: nothing comes in any more once they are closed.
+ * Ties together a node's outbound and inbound connections, and the handshakes on them.
+ *
+ * Invariant: no message is delivered after `close`.
  */
 import type { Clock } from '../../../world/clock.ts';
 import type { Address, Listener, Wire } from '../../../world/wire.ts';
@@ -24,20 +25,20 @@ export interface LinksOptions {
   readonly wire: Wire;
   readonly clock: Clock;
   readonly trace?: RegionTrace;
-  /** See introductions.ts. */
+  /** Called once for each peer whose config or data is incompatible. */
   readonly refused?: (why: string) => void;
-  /** See peers.ts. */
+  /** These two are passed to src/services/node/links/peers.ts. */
   readonly flushSoon: () => void;
   readonly connected: (node?: string) => void;
-  /** See inbox.ts. */
+  /** The remaining options are passed to src/services/node/links/inbox.ts. */
   readonly taking: () => Take;
   readonly hears: (node: string) => boolean;
   readonly rounds: LeaseRounds;
-  readonly requests: Pick<Requests, 'of' | 'close'>;
+  readonly requests: Pick<Requests, 'frameHandlerFor' | 'close'>;
 }
 
 export class Links {
-  readonly introductions: Introductions;
+  readonly handshakes: Introductions;
   readonly peers: Peers;
   readonly leases: SteadyLeases;
   readonly #inbox: Inbox;
@@ -49,22 +50,22 @@ export class Links {
     this.#wire = wire;
     const changed = (): void => this.peers.introduce();
     const speaks = (other: string): boolean => this.#inbox.hasLinkFrom(other);
-    const introductions = new Introductions({ ...o, refused, changed, speaks });
-    this.introductions = introductions;
+    const handshakes = new Introductions({ ...o, refused, changed, speaks });
+    this.handshakes = handshakes;
     const { connected, flushSoon } = o;
     const { region: name, nodes } = region;
     const to = { wire, clock, connected, flushSoon, self: node, region: name, nodes };
     const tokens = trace?.tokens;
     const token = tokens && { token: tokens.send };
     const keptMs = givenUpMs(region.leaseMs);
-    this.peers = new Peers({ ...to, ...token, keptMs, terms: () => introductions.terms });
+    this.peers = new Peers({ ...to, ...token, keptMs, terms: () => handshakes.terms });
     const { peers } = this;
     this.leases = new SteadyLeases({ rounds: o.rounds, peers, isTraced: tokens !== undefined });
-    this.#inbox = new Inbox({ ...o, tokens, introductions, leases: this.leases });
+    this.#inbox = new Inbox({ ...o, tokens, handshakes, leases: this.leases });
   }
 
   async listen(address: Address): Promise<void> {
-    this.introductions.begin();
+    this.handshakes.begin();
     this.#listener = await this.#wire.listen(address, this.#inbox);
   }
 

@@ -1,19 +1,24 @@
 /**
- * Content that is too large for one frame goes over a link in parts, one after the other. What must
- * hold: what comes out is what went in, whole, or nothing; a part that was not sent takes the others
- * with it, and no more than `contentBytesMax` is ever put together.
+ * Splits a payload that is too large for one frame into consecutive parts, and reassembles it.
+ *
+ * Invariants:
+ * - A payload arrives whole and unchanged, or not at all: losing one part discards the others.
+ * - No more than `contentBytesMax` is ever reassembled.
  */
 import { ByteReader, ByteWriter, Malformed } from '../../../world/bytes.ts';
 
-/** A frame with more is cut. */
+/** A payload larger than this is split. */
 const partBytes = 4 << 20;
-/** More is not sent at all: a link would hold it back (`unsentBytesMax` of wire.ts). */
+/**
+ * A larger payload is not sent at all, because it would exceed a connection's send buffer
+ * (`unsentBytesMax` in src/world/wire.ts).
+ */
 export const contentBytesMax = 48 << 20;
-/** No group has this number: a frame that begins with it is a part. */
+/** A reserved group number. A frame that starts with it is a part. */
 const partMark = 2 ** 32;
 const mark = new ByteWriter().count(partMark).take();
 
-/** The frames of a content; none where it is too large. */
+/** The frames that carry a payload, or none if it is too large. */
 export function framesOf(content: Buffer): readonly Buffer[] {
   if (content.length <= partBytes) return [content];
   if (content.length > contentBytesMax) return [];
@@ -24,11 +29,11 @@ export function framesOf(content: Buffer): readonly Buffer[] {
   });
 }
 
-/** Puts together what came in parts on one link. */
+/** Reassembles the parts that arrive on one connection. */
 export class Assembly {
   #parts: Buffer[] = [];
 
-  /** A content that is whole now; undefined: some of it is to come. */
+  /** Returns the payload once it is complete, or undefined while parts are missing. */
   add(frame: Buffer): Buffer | undefined {
     if (!frame.subarray(0, mark.length).equals(mark)) return frame;
     const from = new ByteReader(frame);
@@ -37,7 +42,7 @@ export class Assembly {
     if (index >= count || count * partBytes > contentBytesMax + partBytes) {
       throw new Malformed(`part ${index} of ${count}`);
     }
-    // One was not sent, or this is the first of another content.
+    // A part was lost, or this one starts a new payload.
     if (index !== this.#parts.length) this.#parts = [];
     if (index !== this.#parts.length) return undefined;
     this.#parts.push(frame.subarray(frame.length - from.left));

@@ -1,7 +1,9 @@
 /**
- * The links to the other nodes: one to each, made anew when it is lost, shared by all groups.
- * Messages of one turn leave in one frame. What must hold: what cannot be sent is dropped, as the
- * network may drop it, and never waits for a peer that is away.
+ * The outbound connections to the other nodes. There is one per node, which all groups share and
+ * which is reopened when it is lost. The messages of one event loop turn share a frame.
+ *
+ * Invariant: a message that cannot be sent is dropped, as the network might drop it. It is never
+ * queued for an unavailable peer.
  *
  * Responding to each event separately costs several frames per write. Nodes instead flush once
  * after all ready events, dropping superseded `accepted` and `commit` messages, which the protocol
@@ -20,7 +22,7 @@ import { framesOf } from './parts.ts';
 import { beat, beatMs, isBeat, Pulse } from './pulse.ts';
 import type { Terms } from '../../region/terms.ts';
 
-/** A frame is sent before it grows much beyond this. */
+/** A frame is sent as soon as it exceeds this size. */
 const frameBytesEnough = 1 << 20;
 const redialMs = 100;
 
@@ -31,13 +33,13 @@ interface Pending {
 
 const leaseWriters = () => ({ renew: new LeaseWriter('renew'), grant: new LeaseWriter('grant') });
 
-/** A round of leases as it leaves for one node. */
+/** Describes the lease round that is about to be sent to one peer. */
 export interface SaidLeases {
   readonly peer: Peer;
-  /** Of one link. */
+  /** Each connection has its own writer. */
   readonly writer: LeaseWriter;
   readonly count: number;
-  /** How many had left by then, it included. */
+  /** The number of rounds that the writer will have sent, including this one. */
   readonly rounds: number;
 }
 
@@ -45,9 +47,14 @@ class Peer {
   readonly #o: PeersOptions;
   readonly #id: string;
   readonly #address: Address;
-  /** What leaves next, oldest first; undefined: overtaken. */
+  /**
+   * The messages for the next flush, oldest first. Superseded messages are replaced by undefined.
+   */
   #pending: (Pending | undefined)[] = [];
-  /** Of a group only the last one of these in a turn is sent: it tells more. */
+  /**
+   * The queue index of each group's latest message of these types. Only that one is sent, since it
+   * supersedes the earlier ones.
+   */
   readonly #latest = {
     accepted: new Map<number, number>(),
     commit: new Map<number, number>(),
@@ -56,7 +63,7 @@ class Peer {
   #leases = leaseWriters();
   #link: Link | undefined;
   readonly #pulse: Pulse;
-  /** Something was not sent, since the other end had not taken enough. */
+  /** A frame was dropped because the connection's send buffer was full. */
   #dropped = false;
   #redial: Timer | undefined;
   #closed = false;
@@ -80,7 +87,7 @@ class Peer {
   #dial(): void {
     this.#redial = undefined;
     const { wire, self, region } = this.#o;
-    // A peer answers by a link of its own: on this one it tells no more than that it is there.
+    // The peer replies on its own connection, and only echoes heartbeats on this one.
     const frame = (content: Buffer, link: Link): void => {
       if (isBeat(content)) this.#pulse.heard();
       else link.close();
@@ -100,7 +107,7 @@ class Peer {
     );
   }
 
-  /** One that was given up already may tell so later. */
+  /** A connection that was already abandoned may report its closing later. */
   #lost(link: Link): void {
     if (link !== this.#link) return;
     this.#link = undefined;
@@ -112,7 +119,9 @@ class Peer {
     this.#redial ??= this.#o.clock.after(redialMs, () => this.#dial());
   }
 
-  /** To be called every `beatMs`: a link on which nothing comes through is made anew. */
+  /**
+   * Call this every `beatMs`. It sends a heartbeat, or reconnects if too many have gone unanswered.
+   */
   beat(): void {
     const link = this.#link;
     if (link === undefined) return;
@@ -123,12 +132,12 @@ class Peer {
     }
   }
 
-  /** What the other end needs to know of this node, at first and when it has changed. */
+  /** Sends this node's handshake, on connecting and whenever it changes. */
   introduce(): void {
     if (this.#link?.send(writeTerms(this.#o.terms())) === false) this.#dropped = true;
   }
 
-  /** Whether there is something to send now. */
+  /** Queues a message. Returns false if it was dropped because there is no connection. */
   add(group: number, message: GroupMessage): boolean {
     if (this.#link === undefined) return false;
     if (message.type === 'renew' || message.type === 'grant') {
@@ -150,14 +159,14 @@ class Peer {
     return { peer: this, writer, count, rounds: count > 0 ? rounds + 1 : rounds };
   }
 
-  /** Whether nothing else was said since. */
+  /** Whether no other lease message of this type has been queued or sent since the given round. */
   isLast(type: LeaseMessage['type'], { writer, rounds }: SaidLeases): boolean {
     return writer === this.#leases[type] && writer.length === 0 && writer.rounds === rounds;
   }
 
   flush(): void {
     for (const leases of [this.#leases.renew, this.#leases.grant]) {
-      // Where a list does not leave, the other end must not be told its number.
+      // If a list was not sent, later rounds must not refer to it by number.
       if (leases.length > 0 && !this.#send(leases.take())) this.#leases = leaseWriters();
     }
     for (const pending of this.#pending) {
@@ -181,7 +190,8 @@ class Peer {
     this.#pulse.sent(frame.length);
     if (token !== undefined) this.#link?.send(writeToken(token()));
     const sent = framesOf(frame).every((part) => this.#link?.send(part) ?? false);
-    // As after a link was lost: what a group at rest has said would not be said again.
+    // Treat recovery from a full buffer like a reconnection, because an idle group would not
+    // otherwise resend its messages.
     const isBack = sent && this.#dropped;
     this.#dropped = !sent;
     if (isBack) {
@@ -204,15 +214,21 @@ interface PeersOptions {
   readonly wire: Wire;
   readonly clock: Clock;
   readonly nodes: readonly { readonly id: string; readonly address: Address }[];
-  /** Has `flush` called once what came in together is dealt with, and all that follows from it is said. */
+  /** Schedules a call of `flush` after all ready events have been handled. */
   readonly flushSoon: () => void;
-  /** A link on which nothing is answered is kept for so long at least. */
+  /** The minimum time before a connection with unanswered heartbeats is closed. */
   readonly keptMs?: number;
-  /** What this node tells the others of itself. */
+  /** This node's current handshake. */
   readonly terms: () => Terms;
-  /** A link to a node was made, maybe anew, or one takes more again: what was sent may be lost. */
+  /**
+   * Called when a connection has opened, or accepts data again. Earlier messages may have been
+   * lost.
+   */
   readonly connected: (node?: string) => void;
-  /** The recorder's, sent before each frame of messages; undefined where nothing is recorded. */
+  /**
+   * The trace recorder's token, which is sent before each frame of messages. Undefined if nothing
+   * is recorded.
+   */
   readonly token?: () => number;
 }
 
@@ -242,13 +258,16 @@ export class Peers {
     this.#flush.add(peer);
   }
 
-  /** What leaves next for one node, or for each of them. */
+  /** The lease rounds that are about to be sent to one node, or to all nodes. */
   saidLeases(type: LeaseMessage['type'], node?: string): readonly SaidLeases[] {
     const peers = node === undefined ? [...this.#peers.values()] : [this.#peers.get(node)];
     return peers.flatMap((peer) => peer?.saidLeases(type) ?? []);
   }
 
-  /** Says the same again; undefined where something else was said meanwhile: nothing is, then. */
+  /**
+   * Repeats the given rounds with a new timestamp. Sends nothing and returns undefined if other
+   * lease messages were sent meanwhile.
+   */
   repeatLeases(
     type: LeaseMessage['type'],
     said: readonly SaidLeases[],
@@ -263,12 +282,12 @@ export class Peers {
     });
   }
 
-  /** What this node tells of itself has changed. */
+  /** Sends this node's changed handshake to all peers. */
   introduce(): void {
     for (const peer of this.#peers.values()) peer.introduce();
   }
 
-  /** Sends what waits, at the latest when what has come in is dealt with. */
+  /** Sends the queued messages. It runs at the latest once all ready events have been handled. */
   flush(): void {
     for (const peer of this.#flush) peer.flush();
     this.#flush.clear();
@@ -278,7 +297,7 @@ export class Peers {
     return [...this.#peers].filter(([, peer]) => peer.connected).map(([id]) => id);
   }
 
-  /** Those of them that have not fallen silent. */
+  /** The connected peers that have not stopped answering heartbeats. */
   get answering(): readonly string[] {
     return [...this.#peers].filter(([, peer]) => peer.answers).map(([id]) => id);
   }

@@ -1,15 +1,19 @@
 /**
- * Whether a node at the other end of a link is still there. What was sent before a network was cut the
- * system sends again ever more rarely, so that a link stays silent for as long again once the cut is
- * healed; one made anew works at once. So a node asks each of its links a few times a second, and who
- * hears it sends the same back. What must hold: a link that was cut before anything was answered on it is
- * given up, too; a node of the time before, which never answers, keeps its links ever longer; a process
- * that had no time itself blames nobody for that.
+ * Detects dead connections with heartbeats. During a network partition TCP backs off its
+ * retransmissions, so after the partition heals an old connection can stay silent for as long
+ * again, whereas a new one works at once. A node therefore sends a heartbeat on each connection
+ * twice a second, and the receiver echoes it.
+ *
+ * Invariants:
+ * - A connection is closed even if it was cut before its first echo.
+ * - The timeout for an earlier version, which never echoes, grows with each reconnection.
+ * - The timeout counts heartbeats rather than time, so a process that was paused does not blame its
+ *   peers.
  */
 import { ByteWriter } from '../../../world/bytes.ts';
 import { writeMessage } from '../../replica/messageCodec.ts';
 
-/** No group has this number: a node that does not know of it takes no notice. */
+/** A reserved group number. Earlier versions ignore messages for it. */
 const pulseGroup = 2 ** 32 + 3;
 const beatFrame = frameOf();
 
@@ -19,35 +23,44 @@ function frameOf(): Buffer {
   return to.take();
 }
 
-/** Between two beats. */
+/** The interval between heartbeats. */
 export const beatMs = 500;
-/** A link is given up after so many beats without an answer, and the next one after twice as many. */
+/**
+ * A connection is closed after this many unanswered heartbeats. The limit doubles for each further
+ * connection.
+ */
 const missedMin = 4;
 const missedMax = 60;
 const silentAfter = 2;
-/** What was sent meanwhile takes its time on a slow network: so much of it a beat, up to a bound. */
+/**
+ * Data sent meanwhile delays the echo on a slow network, so one extra heartbeat is allowed per this
+ * many bytes, up to a limit.
+ */
 const bytesOfBeat = 512 << 10;
 const laterMax = 12;
 
-/** Asks whoever is at the other end, or answers him. */
+/** The frame that serves as both heartbeat and echo. */
 export const beat = (): Buffer => beatFrame;
 export const isBeat = (frame: Buffer): boolean => frame.equals(beatFrame);
 
 export class Pulse {
   readonly #leastPatience: number;
-  /** Beats without an answer that a link is kept for. */
+  /** The current limit on unanswered heartbeats. */
   #patience: number;
   #missed = 0;
   #sentBytes = 0;
   #hasAnswered = false;
 
-  /** A leader that hears nobody gives up within `keptMs`, and needs its links to say so. */
+  /**
+   * An isolated leader steps down within `keptMs`, and needs its connections until then to announce
+   * that.
+   */
   constructor(keptMs = 0) {
     this.#leastPatience = Math.min(missedMax, Math.max(missedMin, Math.ceil(keptMs / beatMs)));
     this.#patience = this.#leastPatience;
   }
 
-  /** A link was made. */
+  /** Call this when a connection has opened. */
   begin(): void {
     this.#missed = 0;
     this.#sentBytes = 0;
@@ -60,7 +73,10 @@ export class Pulse {
     this.#hasAnswered = true;
   }
 
-  /** It has answered on this link, and does no more: others may go on without this node before the link is given up. */
+  /**
+   * Whether the peer has answered on this connection but no longer does. The other nodes may move
+   * on without this one before the connection is closed.
+   */
   get hasFallenSilent(): boolean {
     return this.#hasAnswered && this.#isMissed(silentAfter);
   }
@@ -73,7 +89,10 @@ export class Pulse {
     this.#sentBytes += bytes;
   }
 
-  /** Counts one more beat; false: so many were not answered that the link is of no use. */
+  /**
+   * Counts a heartbeat. Returns false if so many are unanswered that the connection should be
+   * closed.
+   */
   next(): boolean {
     this.#missed += 1;
     if (!this.#isMissed(this.#patience)) return true;

@@ -1,8 +1,11 @@
 /**
- * Leases of a node at rest: the same groups are renewed, and granted, round after round. Such a round is
- * sent, or answered, as a whole, and the replicas take their shares later; see leaseShares.ts. What must
- * hold: it is what the replicas would say one by one. So a round in which each of them says it comes
- * first, and another one as soon as anything has changed that decides it.
+ * A fast path for the leases of an idle node, on which the same groups are renewed and granted
+ * round after round. Such a round is sent or answered as a whole, and each replica applies its part
+ * lazily: see src/services/replica/leaseShares.ts.
+ *
+ * Invariant: the result is what the replicas would have sent individually. To ensure that, a round
+ * is repeated only after the replicas have handled it one by one, and only until anything that
+ * affects it changes.
  *
  * Any change of leadership, membership or connection disables this shortcut, and so does recording.
  */
@@ -11,7 +14,7 @@ import type { LeaseMessage, LeaseRounds } from '../../replica/leaseShares.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Peers, SaidLeases } from './peers.ts';
 
-/** A round that a node has sent. */
+/** A round received from a peer. */
 export interface CameLeases {
   readonly type: LeaseMessage['type'];
   readonly round: LeaseRound;
@@ -19,7 +22,7 @@ export interface CameLeases {
   readonly node: string;
 }
 
-/** What the replicas said when they took a round one by one. */
+/** The messages that the replicas sent when they handled a round one by one. */
 interface Answer {
   readonly changes: number;
   said: readonly SaidLeases[];
@@ -28,21 +31,23 @@ interface Answer {
 export interface SteadyLeasesOptions {
   readonly rounds: LeaseRounds;
   readonly peers: Peers;
-  /** Each action is recorded when it is taken: none is put off. */
+  /**
+   * While a trace is recorded, each action must be logged when it happens, so none may be deferred.
+   */
   readonly isTraced: boolean;
 }
 
 export class SteadyLeases {
   readonly #o: SteadyLeasesOptions;
   readonly #answers = new WeakMap<LeaseRound, Answer>();
-  /** Of the leaders here. */
+  /** The renewal round of this node's leaders. */
   #own = new LeaseRound();
 
   constructor(o: SteadyLeasesOptions) {
     this.#o = o;
   }
 
-  /** Renews the leases of all leaders here. */
+  /** Renews the leases of all leaders on this node. */
   renew(replicas: Iterable<Replica>, nowMs: number): void {
     if (this.#repeat(this.#own, 'renew', nowMs, nowMs)) return;
     const round = new LeaseRound();
@@ -53,18 +58,22 @@ export class SteadyLeases {
     });
   }
 
-  /** Whether a round that has come again is dealt with: else each replica takes it. */
+  /**
+   * Tries to handle a repeated round as a whole. If this returns false, each replica must handle
+   * it.
+   */
   again({ round, type }: CameLeases, sentAtMs: number, nowMs: number): boolean {
     return this.#repeat(round, type === 'renew' ? 'grant' : undefined, sentAtMs, nowMs);
   }
 
-  /** Has the replicas take a round one by one. */
+  /** Has the replicas handle a round one by one, and caches their response. */
   each({ round, type, count, node }: CameLeases, take: () => void): void {
-    // To a grant nobody says anything.
+    // A grant has no response.
     if (type === 'grant') return this.#note(round, () => [], take);
     const said = (): readonly SaidLeases[] => this.#o.peers.saidLeases('grant', node);
     this.#note(round, said, take);
-    // Who did not grant may do so the next time, and nothing would tell.
+    // A replica that did not grant may do so next time without any counted change, so a partial
+    // response is not cached.
     if (this.#answers.get(round)?.said[0]?.count !== count) this.#answers.delete(round);
   }
 

@@ -1,13 +1,14 @@
 /**
- * A node's terms on the wire: the frame after its greeting, and again when they have changed. What
- * must hold: a node of the time before there were terms takes no notice of it.
+ * Encodes a node's handshake, which is sent after its greeting and again whenever it changes.
+ *
+ * Invariant: earlier versions, which have no handshake, ignore this frame.
  */
 import { ByteReader, ByteWriter, Malformed } from '../../../world/bytes.ts';
 import { readTerms } from '../../region/terms.ts';
 import type { Terms } from '../../region/terms.ts';
 import { readMessage, writeMessage } from '../../replica/messageCodec.ts';
 
-/** No group has this number: such a node ignores messages about groups that it does not hold. */
+/** A reserved group number. Earlier versions ignore messages for groups that they do not hold. */
 const termsGroup = 2 ** 32 + 1;
 const mark = new ByteWriter().count(termsGroup).take();
 
@@ -17,7 +18,7 @@ export function writeTerms(terms: Terms): Buffer {
   return to.take();
 }
 
-/** Undefined where the frame brings something else. */
+/** Returns undefined if the frame is not a handshake. */
 export function termsIn(frame: Buffer): Terms | undefined {
   if (!frame.subarray(0, mark.length).equals(mark)) return undefined;
   const { message } = readMessage(new ByteReader(frame));

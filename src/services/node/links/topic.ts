@@ -5,7 +5,10 @@
 import type { z } from 'zod/v3';
 import type { GroupMessage } from '../../replica/messageCodec.ts';
 
-/** The numbers just below are taken by parts.ts, termsFrame.ts, otherLogs.ts, pulse.ts and nodeAdmission.ts. */
+/**
+ * The reserved numbers just below these are used for frame parts, handshakes, log positions,
+ * heartbeats and admission control.
+ */
 const numbers = { leaderBalance: 2 ** 32 + 16, logRepairs: 2 ** 32 + 17 } as const;
 
 export type Send = (node: string, group: number, message: GroupMessage) => void;
@@ -32,7 +35,10 @@ export class Topic<Message> {
     this.#send(node, this.#number, { type: 'question', from: JSON.stringify(message), number: 0 });
   }
 
-  /** Returns whether the message is of this topic. One that cannot be read may be a later version's, and is dropped. */
+  /**
+   * Handles a message of this topic, and returns false for any other. A message that cannot be
+   * parsed may be from a later version, and is dropped.
+   */
   takes(group: number, message: GroupMessage, node: string): boolean {
     if (group !== this.#number) return false;
     const read = this.#schema.safeParse(message.type === 'question' && jsonOf(message.from));

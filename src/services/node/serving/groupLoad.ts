@@ -1,6 +1,9 @@
 /**
- * What the leader of a group tells of it, by which the control plane has it split. What must hold: a group is
- * called hot only where another one would take a part of its requests.
+ * The size and load that a group's leader reports, from which the control plane decides whether to
+ * split it.
+ *
+ * Invariant: a group is reported as hot only if a split would move some of its requests to the
+ * child.
  */
 import { owns } from '../../../protocol/split.ts';
 import type { Owner } from '../../../protocol/split.ts';
@@ -9,11 +12,17 @@ import type { Heat } from '../../admission/consumption.ts';
 import { isHot, splitPlace } from '../../admission/splitPlace.ts';
 
 export interface GroupLoad extends GroupSize {
-  /** It serves half of what one partition may, or more; where it could split so that both serve as much. */
+  /**
+   * Set if the group serves at least half of a partition's limit: the key hash at which a split
+   * would divide the load evenly.
+   */
   readonly hot?: string;
 }
 
-/** `own`: the places that it has now; some of the last requests may be from before a split. */
+/**
+ * `own` is the group's current range of key hashes. Some of the sampled requests may predate a
+ * split.
+ */
 export function loadOf(
   size: GroupSize,
   heat: Heat | undefined,

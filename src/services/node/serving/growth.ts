@@ -14,7 +14,7 @@ const storesItems = (change: string, key: string): boolean =>
 
 export function writeAddsData(op: Write, key: string): boolean {
   if (op.kind !== 'change') return op.value !== null;
-  // Steps of unrelated transactions travel together, so each is judged by itself.
+  // Steps of unrelated transactions are batched together, so each step is checked separately.
   return !areSteps(op.change) && wellFormed(() => storesItems(op.change, key));
 }
 

@@ -1,7 +1,10 @@
 /**
- * Admission at a storage node: partitions that it serves, the servers of tables that it has, and what
- * nodes tell each other of their buckets. What must hold: a request that brings no toll is served as if
- * there were no admission; a write that stands in the log already is not refused.
+ * Admission control on a storage node: the token buckets of the partitions that it serves, the
+ * table-level buckets that it hosts, and the bucket reports that nodes exchange.
+ *
+ * Invariants:
+ * - A request without a capacity charge is served as if there were no admission control.
+ * - A retry of a write that is already in the log is never throttled.
  */
 import { z } from 'zod/v3';
 import type { ChargeMessage, ReportMessage } from '../../../protocol/partitionAdmission.ts';
@@ -18,7 +21,7 @@ import type { Replica } from '../../replica/replica.ts';
 import type { Request } from '../../requests/requestCodec.ts';
 import type { Toll } from '../../admission/toll.ts';
 
-/** No group has this number: a node that does not know of it takes no notice. */
+/** A reserved group number. Earlier versions ignore messages for it. */
 export const admissionGroup = 2 ** 32 + 4;
 
 const total = { partition: z.string(), term: z.number(), total: z.number() };
@@ -40,7 +43,7 @@ type Message = ChargeMessage | ReportMessage;
 export interface NodeAdmissionOptions {
   readonly node: string;
   readonly clock: Clock;
-  /** Of the wall clock. */
+  /** The wall clock. */
   readonly wallMs: () => number;
   readonly send: (node: string, group: number, message: GroupMessage) => void;
   readonly nodeOf: (group: number, replica: string) => string;
@@ -50,11 +53,11 @@ interface Charged {
   readonly key: string;
   readonly kind: 'read' | 'write';
   readonly toll: Toll;
-  /** See consumption.ts. */
+  /** The number of other replicas that are assumed to serve as many of these reads as this one. */
   readonly others?: number;
 }
 
-/** Rounds of one epoch are fewer. */
+/** Exceeds the number of rounds in any epoch, so that epoch and round combine into one term. */
 const epochRounds = 2 ** 32;
 
 export class NodeAdmission {
@@ -62,7 +65,10 @@ export class NodeAdmission {
   readonly #o: NodeAdmissionOptions;
   readonly #partitions: PartitionBuckets;
   readonly #tables: TableBuckets;
-  /** By the members of a group, which stay the same for a whole epoch. */
+  /**
+   * A cache of follower nodes, keyed by a group's member array, which stays the same for a whole
+   * epoch.
+   */
   readonly #followers = new WeakMap<readonly string[], readonly string[]>();
 
   constructor(o: NodeAdmissionOptions) {
@@ -73,8 +79,11 @@ export class NodeAdmission {
     this.#tables = new TableBuckets({ run: randomName(), nowMs });
   }
 
-  /** What is asked of no group in particular; undefined: it is the time that is asked for. */
-  answer(key: string): string | undefined {
+  /**
+   * Answers an admission request that is addressed to no group. Returns undefined for any other
+   * key, which asks for the time.
+   */
+  answerTokenRequest(key: string): string | undefined {
     if (key === tollKey) return tollKey;
     const asked = askedIn(key);
     if (asked === undefined) return undefined;
@@ -83,21 +92,22 @@ export class NodeAdmission {
     return JSON.stringify(this.#tables.answer(asked));
   }
 
-  /** Charges a request that is to be served here; false: its partition cannot pay. */
+  /** Charges a request that this node will serve. Returns false if its partition is throttled. */
   admits({ key, op, toll }: Request, replica: Replica): boolean {
     if (toll === undefined) return true;
     const { lasting, calls } = replica;
     const isLeader = lasting.phase === 'leader';
     const isEventual = 'isEventual' in op && op.isEventual;
-    // Whoever does not serve it says so.
+    // A replica that cannot serve the request redirects it without a charge.
     if (!isLeader && !isEventual) return true;
     if ('token' in op && calls.tokens.slotOf(op.token) !== undefined) return true;
-    // Only the leader is asked whether the group is to split, and any copy for an eventual read.
+    // Only the leader's load decides on a split, but all storage replicas serve eventually
+    // consistent reads.
     const others = isLeader && isEventual ? lasting.group.storage.length - 1 : 0;
     return this.charge(replica, { key, toll, others, kind: 'token' in op ? 'write' : 'read' });
   }
 
-  /** False: the partition cannot pay. */
+  /** Returns false if the partition is throttled. */
   charge(replica: Replica, { key, kind, toll, others }: Charged): boolean {
     const { cost, isHeld, share } = toll;
     const isLeader = replica.lasting.phase === 'leader';
@@ -146,7 +156,10 @@ export class NodeAdmission {
     this.#o.send(node, admissionGroup, { type: 'question', from, number: 0 });
   }
 
-  /** To be called every tick: followers are told what was written, and tell what they have left. */
+  /**
+   * Call this on every tick. It sends followers the write charges, and they reply with their
+   * remaining tokens.
+   */
   tell(): void {
     for (const [node, messages] of this.#partitions.takeCharges()) this.#send(node, messages);
   }
@@ -161,7 +174,7 @@ export class NodeAdmission {
     if (reports.length > 0) this.#send(node, reports);
   }
 
-  /** The group is not here any more. */
+  /** Drops the state of a group that has left this node. */
   forget(group: number): void {
     this.consumption.forget(group);
     this.#partitions.forget(`${group}`);

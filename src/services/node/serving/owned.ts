@@ -1,16 +1,23 @@
 /**
- * Whether what is asked of a group is its own, as groups split: see src/protocol/split.ts. What must hold: what
- * is another group's is neither read nor written here.
+ * Checks that a request's keys belong to a group, whose range shrinks when it splits: see
+ * src/protocol/split.ts.
+ *
+ * Invariant: a group neither reads nor writes keys that belong to another group.
  */
 import { serve } from '../../../protocol/routing.ts';
 import type { Range } from '../../../protocol/split.ts';
 import { hasPlace, placeOfKey, tablePrefixOf } from '../../../storage/placement.ts';
 
-/** `range`: undefined where the group has all that its table's record gives to it. */
+/**
+ * `range` is undefined if the group still owns everything that its table's record assigns to it.
+ */
 export const hasKey = (range: Range | undefined, key: string): boolean =>
   range === undefined || !hasPlace(key) || serve(range, { place: placeOfKey(key) });
 
-/** Of a read of many: whoever believes in other ends than there are would miss some. */
+/**
+ * Whether a range read lies entirely within the group. A client with outdated bounds would
+ * otherwise miss items.
+ */
 export function hasKeys(range: Range | undefined, from: string, until: string): boolean {
   if (range === undefined || !hasPlace(from)) return true;
   if (placeOfKey(from) < range.from) return false;

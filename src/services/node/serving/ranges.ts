@@ -1,6 +1,9 @@
 /**
- * Ranges of a group's items, read from what stands on the disk and in memory as it was at one moment.
- * What must hold: an answer is no longer than one page; no more copies are held than `openMax`.
+ * Serves range reads from a consistent snapshot of a group's items, both on disk and in memory.
+ *
+ * Invariants:
+ * - A response holds at most one page.
+ * - At most `openMax` snapshots are open at once.
  */
 import { latin1Of } from '../../../storage/items/itemCodec.ts';
 import type { ItemSnapshot } from '../../../storage/items/itemSnapshot.ts';
@@ -8,16 +11,17 @@ import { commonPlace } from '../../../storage/placement.ts';
 import { pageText } from '../../requests/itemRequests.ts';
 import type { RangeOp } from '../../requests/itemRequests.ts';
 
-/** The item with which a page gets so long is its last one. */
+/** A page ends with the item that brings it to this size. */
 const pageBytesMax = 1 << 20;
 const openMax = 256;
 
-/** An entry of a local index has the key of its item as its value, and all of those begin so. */
+/** The value of a local index entry is its item's key, and every item key starts with this byte. */
 const entryMark = 0;
 
 /**
- * A busy group has thousands of writes that are not stored yet, and a query needs those of its partition key
- * alone: an entry of a local index stands at the place of its item.
+ * The key hash to which a range read is confined, if any. A busy group has thousands of writes that
+ * are not stored yet, and a query needs only those of its partition key. A local index entry has
+ * the same key hash as its item.
  */
 export const placeRead = (key: string, { until }: RangeOp): string | undefined =>
   commonPlace(latin1Of(key), latin1Of(until));
@@ -29,7 +33,7 @@ export async function readRangePage(
   op: RangeOp,
 ): Promise<string> {
   const [from, until] = [Buffer.from(key), Buffer.from(op.until)];
-  // One more tells whether the page is cut.
+  // Reading one extra item shows whether there is another page.
   const range = { from, until, reverse: op.isReverse, atOnce: op.itemsMax + 1 };
   const items: string[] = [];
   let bytes = 0;
@@ -40,7 +44,8 @@ export async function readRangePage(
         return pageText({ items, isCut: true });
       }
       const item = value[0] === entryMark ? await snapshot.get(value) : value;
-      // Whoever writes past the endpoint may have put there what is no entry.
+      // A client that bypasses the endpoint may have stored a value that is not a valid index
+      // entry.
       if (item === undefined) continue;
       items.push(Buffer.from(item.buffer, item.byteOffset, item.byteLength).toString());
       bytes += item.length;

@@ -1,11 +1,13 @@
 /**
- * How many requests of clients a node answered, how, and how long that took, as Prometheus reads it.
- * What must hold: noting one costs next to nothing, since all that a node serves comes by here.
+ * Counts a node's client requests by operation and outcome, and measures their latency, for
+ * Prometheus.
+ *
+ * Invariant: recording a request is very cheap, because every request passes through here.
  */
 import { statuses } from '../../requests/requestCodec.ts';
 import type { Response } from '../../requests/requestCodec.ts';
 
-/** What a request is called here is what a client calls. */
+/** The metric label of each operation, which is the name of the client's method. */
 const calls = {
   put: 'put',
   cas: 'putIf',
@@ -20,7 +22,7 @@ const kinds = Object.keys(calls) as readonly CallKind[];
 
 export const isCall = (kind: string): kind is CallKind => Object.hasOwn(calls, kind);
 
-/** The last one is for all that took longer. */
+/** The upper bounds of the histogram's buckets. */
 const boundsMs = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000, Infinity];
 
 interface Times {
@@ -56,7 +58,7 @@ export class RequestTimes {
     times.sumMs += tookMs;
   }
 
-  /** In the text format of Prometheus; only what was ever answered. */
+  /** The metrics in the Prometheus text format. Outcomes that never occurred are omitted. */
   get text(): string {
     const total = 'triad_requests_total';
     const seconds = 'triad_request_seconds';

@@ -1,6 +1,9 @@
 /**
- * What clients and the control plane ask of a node. What must hold: a write that comes after its
- * client has stopped waiting is not taken; only the control plane changes members.
+ * Handles the requests that clients and the control plane send to a node.
+ *
+ * Invariants:
+ * - A write that arrives after its client's deadline is rejected.
+ * - Only the control plane can change membership.
  */
 import { ItemsDamaged } from '../../../storage/items/itemCodec.ts';
 import { ByteReader, Malformed } from '../../../world/bytes.ts';
@@ -44,9 +47,12 @@ import { formatOfChange } from './changeFormats.ts';
 import type { FormatName } from '../../region/formats.ts';
 import { areSteps } from '../../transactions/steps.ts';
 
-/** Writes of a group that may wait for their answers at once: with more all of them would be late. */
+/** The most writes of one group that may be in flight. With more, all of them would be late. */
 export const callsMax = 1_024;
-/** Whoever is not taken is told so later the more there are, and asks again no sooner. */
+/**
+ * A busy response is delayed, the more so the more are pending, which keeps clients from retrying
+ * sooner.
+ */
 const busyMs = 50;
 const busyMsMax = 700;
 const busyOfMs = 20;
@@ -56,7 +62,7 @@ const throttled = { status: 'throttled', value: null } as const;
 type Done = (result: Answered) => void;
 
 export interface RequestsOptions {
-  /** How many groups the region has. */
+  /** The number of groups in the region's config. */
   readonly groups: number;
   readonly clock: Clock;
   readonly time: ClockJumps;
@@ -64,29 +70,35 @@ export interface RequestsOptions {
   readonly answers: Answers;
   readonly admission: Pick<
     NodeAdmission,
-    'admits' | 'charge' | 'answer' | 'consumption' | 'forget'
+    'admits' | 'charge' | 'answerTokenRequest' | 'consumption' | 'forget'
   >;
-  /** To be called before anything that a lease allows. */
+  /** Checks for a clock jump. Call it before relying on a lease. */
   readonly trustClock: () => void;
-  /** See forcing.ts. */
+  /** Runs a forced recovery: see src/services/node/hosting/forcing.ts. */
   readonly force: (group: number, op: Force | Without) => Promise<CallResult>;
-  /** HOST:PORT of a node. */
+  /** A node's address, as HOST:PORT. */
   readonly addressOf: (node: string) => string | undefined;
-  /** See requests/knownNodes.ts. */
+  /** The region's nodes, encoded for clients: see src/services/requests/knownNodes.ts. */
   readonly nodes: string;
-  /** See links/formatGate.ts. */
+  /** Why a format may not be written yet: see src/services/node/links/formatGate.ts. */
   readonly whyNotWritten: (format: FormatName) => string | undefined;
-  /** Writes wait for the disk already, as many as may. */
+  /** Whether too many writes are already waiting for the disk. */
   readonly isBusy: () => boolean;
-  /** Why the group of a replica takes no writes, as far as this node knows; see fullDisks.ts. */
+  /**
+   * Why a replica's group accepts no writes, as far as this node knows: see
+   * src/services/node/disk/fullDisks.ts.
+   */
   readonly whyNoWrites: (replica: Replica, next?: Configuration) => string | undefined;
-  /** Why it takes only writes that add no data. */
+  /** Why the group accepts only writes that add no data. */
   readonly whyNoGrowth: (replica: Replica) => string | undefined;
-  /** This node's disk has no space beyond its reserve. */
+  /** Whether this node's disk has no space beyond its reserve. */
   readonly isLow: () => boolean;
-  /** Something was answered: it leaves at the end of the turn. */
+  /** Called when a response is queued, so that it is sent at the end of the event loop turn. */
   readonly answered: () => void;
-  /** There once the node has begun; nobody is heard before. */
+  /**
+   * The node's components. They exist once the node has started, and no request arrives before
+   * that.
+   */
   readonly parts: () => {
     readonly hosting: Hosting;
     readonly storage: NodeStorage;
@@ -108,7 +120,7 @@ const changes: readonly string[] = [
 ];
 const isChange = (op: Request['op']): op is Change => changes.includes(op.kind);
 
-/** Where a key should be, for who counts as many groups. */
+/** The group that a request's key belongs to, given the number of groups in the config. */
 function placeOf({ key, group, op }: Request, groups: number): number {
   if (op.kind === 'range' || isFence(key) || (group > placedAfter && isItemOp(op))) return group;
   return op.kind === 'item' || op.kind === 'change'
@@ -125,7 +137,7 @@ export class Requests {
   readonly times = new RequestTimes();
   readonly #ranges = new Ranges();
   readonly #o: RequestsOptions;
-  /** Those that are about to be told that they were not taken. */
+  /** The number of requests whose busy response is being delayed. */
   #turnedAway = 0;
   #closed = false;
 
@@ -133,8 +145,8 @@ export class Requests {
     this.#o = o;
   }
 
-  /** Takes the frames of a client's link, or of the control plane's. */
-  of(link: Link, isControl: boolean): (content: Buffer) => void {
+  /** Returns the frame handler for a connection from a client or the control plane. */
+  frameHandlerFor(link: Link, isControl: boolean): (content: Buffer) => void {
     return (content) => {
       if (this.#closed) return;
       this.#o.trustClock();
@@ -143,7 +155,7 @@ export class Requests {
     };
   }
 
-  /** Nothing is taken any more. */
+  /** Stops accepting requests. */
   close(): void {
     this.#closed = true;
   }
@@ -175,7 +187,8 @@ export class Requests {
     } catch (error) {
       const replica = this.#o.replicas.get(request.group);
       if (!(error instanceof ItemsDamaged) || replica === undefined) throw error;
-      // Another copy may have it whole; what the last one has lost nobody answers.
+      // Another replica may have the item intact. If this is the only storage replica, the request
+      // gets no response.
       const isElsewhere = this.#o.parts().hosting.damaged(replica, error);
       if (isElsewhere) done({ status: 'notLeader', value: null });
     }
@@ -185,14 +198,15 @@ export class Requests {
     const { group, key, op, valid } = request;
     const { groups, replicas, time, isBusy, admission } = this.#o;
     if (group === timeGroup)
-      return done({ status: 'noGroup', value: admission.answer(key) ?? `${time.passedMs}` });
-    // A client that counts other groups than there are would read and write beside the data.
+      return done({ status: 'noGroup', value: admission.answerTokenRequest(key) ?? `${time.passedMs}` });
+    // A client with the wrong group count would read and write in the wrong groups.
     if (placeOf(request, groups) !== group)
       return done({ status: 'refused', value: String(groups) });
     const replica = replicas.get(group);
     if (replica === undefined) {
       const { hosting, storage } = this.#o.parts();
-      // Where all nodes have none of a group, its table is taken for deleted.
+      // A replica that is merely delayed must not answer `noGroup`: if all nodes do, the client
+      // concludes that the table was deleted.
       const isLate = hosting.births.isAwaited(group) || storage.modeOf(group) === 'quarantined';
       if (isLate) return done({ status: 'notLeader', value: null });
       const dropped = hosting.hasDropped(group) ? droppedLine : '';
@@ -241,7 +255,10 @@ export class Requests {
     );
   }
 
-  /** Where the leader is, for clients that were not told of its node, or why there may be none. */
+  /**
+   * The value of a `notLeader` response: the leader's address, for clients that do not know its
+   * node, or why there may be no leader.
+   */
   #more(group: number, leader: string): string | undefined {
     return leader === '' ? this.#whyNoWrites(group) : this.#o.addressOf(leader);
   }
@@ -271,7 +288,10 @@ export class Requests {
     return answerScrub(ask, { group, replica, items, archiver, clock, damaged, heat });
   }
 
-  /** A change of the members, or of what is to be one; none answers where the log has stopped. */
+  /**
+   * Handles a control plane request that changes the group's replicas or members. No response is
+   * sent if the log has stopped.
+   */
   async #change(group: number, op: Change): Promise<CallResult> {
     const { hosting, archiver } = this.#o.parts();
     if (op.kind === 'force' || op.kind === 'without') return this.#o.force(group, op);
@@ -307,7 +327,7 @@ export class Requests {
     }
   }
 
-  /** What was counted here of a group goes with its replica. */
+  /** Drops a group's admission state once its replica has been removed. */
   async #gone(group: number, ended: Promise<boolean>): Promise<boolean> {
     const isGone = await ended;
     if (isGone) this.#o.admission.forget(group);
@@ -330,18 +350,21 @@ export class Requests {
   async #split(group: number, op: Split): Promise<CallResult> {
     const replica = this.#o.replicas.get(group);
     if (replica === undefined) return { status: 'failed', value: 'the group is not on this node' };
-    // Whoever asks does so again: all nodes pin it within a moment.
+    // The caller retries, and all nodes will have pinned the format within a moment.
     const why = this.#o.whyNotWritten('splits');
     if (why !== undefined) return { status: 'unknown', value: why };
     return splitGroup(op, replica, this.#o.parts().storage.itemsOf(group));
   }
 
-  /** Where what a group has not should be asked for next; '' where it was not refused for that. */
+  /**
+   * The node to try next for a key that has moved to the group's child, or '' if the request was
+   * not refused for that reason.
+   */
   #childLeader(status: Response['status'], group: number): string {
     const replica = status === 'refused' ? this.#o.replicas.get(group) : undefined;
     const child = replica?.calls.range?.child;
     if (child === undefined || child === null) return '';
-    // At first nobody leads it, and the first of its members stands for election.
+    // A new child may have no known leader yet, in which case its first member is about to lead.
     return this.#leaderNode(child.group) || nodeOf(undefined, child.members[0] ?? '');
   }
 

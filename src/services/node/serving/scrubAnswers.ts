@@ -1,7 +1,9 @@
 /**
- * What a node answers to `triad scrub`: where a replica is, its leader's archive brought up to there,
- * and the checksum of a copy at a slot. What must hold: only the last one who asks for a checksum of
- * a copy is waited with, and no longer than it wishes.
+ * Handles the requests of `triad scrub`, which report a replica's position, bring the archive up to
+ * date, and checksum a replica's items at a slot.
+ *
+ * Invariant: a replica waits only on the latest checksum request, and no longer than that request's
+ * timeout.
  */
 import type { Clock } from '../../../world/clock.ts';
 import type { Heat } from '../../admission/consumption.ts';
@@ -15,7 +17,7 @@ import type { Items } from '../../replica/items.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { ScrubAsk } from '../../requests/requestCodec.ts';
 
-/** The answer to `where`; all answers' values are JSON. */
+/** The response to `where`: a replica's position and membership. All response values are JSON. */
 export interface Where {
   readonly replica: string;
   readonly serving: boolean;
@@ -25,10 +27,10 @@ export interface Where {
   readonly commit: number;
 }
 
-/** The answer to `archive`: how far the archive lists the group. */
+/** The response to `archive`: the group's last archived slot. */
 export interface Archived {
   readonly through: number;
-  /** Why it takes no more, where it does not. */
+  /** Why archiving is failing, if it is. */
   readonly why?: string;
 }
 
@@ -45,9 +47,9 @@ interface Scrubbed {
   readonly items: Items;
   readonly archiver: Archiver | undefined;
   readonly clock: Clock;
-  /** The copy was found damaged: it is to be built anew. */
+  /** Reports that the replica is damaged and must be rebuilt. */
   readonly damaged: (why: string) => void;
-  /** What is asked of the group here. */
+  /** The group's recent load on this node. */
   readonly heat: Heat | undefined;
 }
 
@@ -67,7 +69,7 @@ async function snapshotted(archiver: Archiver, group: number, items: Items): Pro
   return null;
 }
 
-/** Only what the log still holds, and knows to be chosen. */
+/** Archives a range of slots again, provided that the log still holds them and they are chosen. */
 async function archivedAgain(
   archiver: Archiver,
   { group, state: { log, commit } }: Replica,

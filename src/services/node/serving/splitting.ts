@@ -1,7 +1,11 @@
 /**
- * The leader of a group splits it: it writes down that its places end earlier, and who has the others. What
- * must hold: the child's members are those of the epoch that chooses this, all of which hold items; what a
- * group knows of its tables, both know.
+ * The leader's side of a split. The leader logs an entry that shrinks the group's key range and
+ * names the child that owns the rest.
+ *
+ * Invariants:
+ * - The child's members are those of the epoch that chooses the entry, and all of them are storage
+ *   replicas.
+ * - The child inherits the parent's fences.
  */
 import { hasForked, split } from '../../../protocol/split.ts';
 import { fencesRange, isFence, rangeKey } from '../../../storage/placement.ts';
@@ -22,7 +26,10 @@ export const copyMissing = 'a replica is missing; try again once triad status sh
 
 const refused = (why: string): CallResult => ({ status: 'failed', value: why });
 
-/** The one comes first that is to lead: of the others the one that was heard last, and has most of the log. */
+/**
+ * The child's members, with its designated leader first: the follower with the most recent lease
+ * grant, and then the longest log.
+ */
 function membersOf({ group, acked, held }: State): readonly string[] {
   const heardOf = (member: string): number => (member === group.id ? -1 : (held[member] ?? 0));
   const heldBy = (member: string): number => acked[member] ?? 0;
@@ -46,7 +53,7 @@ async function appliedFences(items: Items): Promise<Fences> {
   return { slot: snapshot.slot, keys };
 }
 
-/** As the end of the log has them: transactions raise their floor all the time. */
+/** The fences as of the end of the log, since transactions change them all the time. */
 function fencesNow(applied: Fences, { log }: State, look: Look): readonly KeyValue[] {
   const since = log
     .slice(applied.slot + 1)
@@ -55,7 +62,7 @@ function fencesNow(applied: Fences, { log }: State, look: Look): readonly KeyVal
   return [...keys].map((key) => ({ key, value: look(key) })).filter(({ value }) => value !== null);
 }
 
-/** Asked again, it is done once. */
+/** Idempotent: a repeated request splits the group only once. */
 export async function splitGroup(
   { generation, at, child }: Split,
   replica: Replica,
@@ -88,14 +95,15 @@ export async function splitGroup(
   });
 }
 
-/** By then a control plane has found a new group, and has replaced what it lacks. */
+/** By this age, the control plane has discovered a new group and replaced any missing members. */
 const youngMs = 8_000;
 
 /**
- * Whether the parent may go on with these members. Most members of its newest child have to be there. And one that has
- * not come to the split leaves the child first: given up by the parent it would never begin there, and a child whose
- * other members are in doubt would wait for it for ever. That is waited for while the child is young: the member may be
- * there after all, and have lost the parent alone.
+ * Whether the parent may reconfigure to the `staying` members. A majority of its newest child's
+ * members must exist. Also, a member that has not yet applied the split must leave the child first:
+ * once removed from the parent it would never start in the child, and a child whose other members
+ * are in doubt would wait for it for ever. That second rule applies only while the child is young,
+ * because the member may exist in the child after all and have lost only the parent.
  */
 export function isForked(replica: Replica, o: ForkedAsk): boolean {
   const { items, hosting, staying } = o;

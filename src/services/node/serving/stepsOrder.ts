@@ -1,6 +1,9 @@
 /**
- * Steps of transactions, as one entry of their group's log. What must hold: they are answered once all that
- * they saw is chosen; where none of them writes there is no entry, and they are a strong read.
+ * Turns a batch of transaction steps into one entry of their group's log.
+ *
+ * Invariants:
+ * - The steps are answered only once everything that they read is chosen.
+ * - If none of them writes, no entry is logged and the batch is a strongly consistent read.
  */
 import { channel } from 'node:diagnostics_channel';
 import type { Decide } from '../../../protocol/replication/calls.ts';
@@ -23,11 +26,14 @@ import { wellFormed } from './writeOrders.ts';
 import type { Write, WriteOrder } from './writeOrders.ts';
 
 /**
- * The step with which so much is read, written and answered is the last of its entry: a record of the log has its
- * limit, and the node does nothing else meanwhile.
+ * An entry ends with the step that brings its reads, writes and responses to this size. Log records
+ * are limited in size, and the node does nothing else while it builds one.
  */
 const lengthEnough = 1 << 19;
-/** Nobody looks further back for a read whose second round comes late. */
+/**
+ * How far back the log is searched to validate the second round of a read. An older read counts as
+ * overwritten.
+ */
 const slotsBackMax = 10_000;
 const again: Answer = { is: 'again' };
 
@@ -39,18 +45,21 @@ export interface StepsAsked {
   readonly whyNoGrowth?: string | undefined;
 }
 
-/** A step that a leader has just taken into a draft, which may never be chosen. */
+/** A step that a leader has just applied to a draft entry, which may never be chosen. */
 export interface StepTaken {
   readonly replica: Replica;
   readonly call: string;
   readonly draft: Draft;
   readonly step: Step;
   readonly answer: Answer;
-  /** Of its request. */
+  /** Whether this is the last step of its request. */
   readonly isLast: boolean;
 }
 
-/** Tells each `StepTaken` to whoever holds steps to their spec: an entry of the log has only what all of them wrote. */
+/**
+ * Publishes each `StepTaken` for trace validation, since a log entry holds only the combined writes
+ * of its steps.
+ */
 export const stepsTaken = channel('triad.steps');
 
 function isWrittenIn(log: CommandLog, position: number, key: string): boolean {

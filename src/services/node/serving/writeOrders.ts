@@ -1,6 +1,9 @@
 /**
- * From a write that a client asks for to what its group's leader decides, and back to what the client is
- * told. What must hold: nothing is written that is another group's, or that a transaction has locked.
+ * Translates a client's write into a call for the group's leader to decide, and the call's result
+ * into the client's response.
+ *
+ * Invariant: no write touches a key that belongs to another group, or that a transaction has
+ * locked.
  */
 import { orderOf } from '../../../item/change.ts';
 import type { Fences } from '../../../item/change.ts';
@@ -30,16 +33,19 @@ export interface WriteAsked {
   readonly key: string;
   readonly bornMs: number | undefined;
   readonly calls: Calls;
-  /** It brought a toll. */
+  /** Whether the request carried a capacity charge. */
   readonly isPaid: boolean;
 }
 
-/** With what the group says of itself, by which whoever asked finds the one that has it. */
+/**
+ * The response for a key that the group does not own. It includes the group's range, from which the
+ * client finds the owner.
+ */
 export const elsewhere = (range: Range | undefined): Answered => {
   return { status: 'refused', value: range === undefined ? null : rangeText(range) };
 };
 
-/** Throws `Malformed` for whatever is wrong with what a client has sent. */
+/** Runs a parser on client input, and converts any error into `Malformed`. */
 export function wellFormed<T>(read: () => T): T {
   try {
     return read();
@@ -48,7 +54,10 @@ export function wellFormed<T>(read: () => T): T {
   }
 }
 
-/** Keys of one table or index often follow one another. */
+/**
+ * Looks up fence versions. It caches the last one, because consecutive keys often belong to the
+ * same table or index.
+ */
 function fencesOf(look: Look): Fences {
   let last = '';
   let version = 0;
@@ -60,8 +69,9 @@ function fencesOf(look: Look): Fences {
 }
 
 /**
- * Its answer tells the item that it was decided on, or '' for none, to whoever looks at that; of one that
- * paid a toll, or else what it consumed, where that cannot be told from the change.
+ * Plans an item change. If the change reads the item, its response is the previous item, or '' if
+ * there was none. A blind write with a capacity charge instead returns the units consumed, if the
+ * change alone does not determine them.
  */
 function changeOrder(
   { token, change }: Extract<Write, { kind: 'change' }>,
@@ -87,7 +97,7 @@ function changeOrder(
   };
   const answerOf = (result: CallResult): Answered => {
     if (result.status !== 'failed') return result;
-    // It may have been refused for a split that was not chosen yet, and is now.
+    // The write may have been refused because of a split that was pending then, and is chosen now.
     if (isOfOthers || !hasKey(calls.range, key)) return elsewhere(calls.range);
     return holder === undefined ? result : { status: 'failed', value: holderText(holder) };
   };

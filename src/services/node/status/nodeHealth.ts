@@ -1,6 +1,8 @@
 /**
- * Whether all is well with a node, and if not why, in an operator's words. What must hold: a node
- * that serves is alive, whatever is said here: who starts it anew for a full disk mends nothing.
+ * Determines whether a node is ready and healthy, and explains any problem in an operator's terms.
+ *
+ * Invariant: a node that responds counts as alive, whatever is reported here. Restarting it would
+ * not fix a full disk, for example.
  */
 import type { LogMode } from '../../../storage/log/log.ts';
 import { certificateEnds } from '../../region/certificates.ts';
@@ -8,40 +10,40 @@ import type { LogFindings } from '../disk/logScrubbing.ts';
 import { lacks } from './rejoining.ts';
 import type { Lack } from './rejoining.ts';
 
-/** What of a node is looked at. */
+/** The parts of a node that the health check reads. */
 export interface Looked {
   readonly mode: LogMode;
-  /** Its disk keeps others waiting. */
+  /** Whether the node's disk is slow. */
   readonly slow: boolean;
   readonly lowOnSpace?: boolean;
   readonly damagedGroups: readonly number[];
   readonly logFindings?: Pick<LogFindings, 'rotten' | 'failure'> | undefined;
-  /** Undefined before it has begun. */
+  /** Undefined until the node has started. */
   readonly hosting:
     | {
         readonly stoppedGroups: readonly number[];
-        /** They have a log replica in the place of a copy. */
+        /** The groups in which a log replica has replaced a storage replica. */
         readonly shortGroups: readonly number[];
         readonly doubts?: { readonly overdue: readonly { readonly group: number }[] };
       }
     | undefined;
   readonly connectedPeers: readonly string[];
-  /** Why other nodes are not heard. */
-  readonly introductions?: { readonly refusals: readonly string[] };
+  /** Why peers are being rejected. */
+  readonly handshakes?: { readonly refusals: readonly string[] };
   readonly archiver:
     { readonly failing: Error | undefined; readonly sinceWorkedMs: number } | undefined;
 }
 
 export interface NodeHealth {
-  /** It does all it is there for: the next node may be stopped. */
+  /** The node is fully in service, so a rolling restart may stop the next node. */
   readonly ready: boolean;
-  /** What is not well, ready or not; none: it is healthy. */
+  /** The node's problems, whether or not it is ready. Empty if it is healthy. */
   readonly reasons: readonly string[];
-  /** What is not well elsewhere, for whoever is about to stop or to wipe a node. */
+  /** Problems on other nodes, for an operator who is about to stop or wipe a node. */
   readonly notes: readonly string[];
 }
 
-/** Of so many groups the numbers are told. */
+/** The most groups or files that one message lists. */
 const namedMax = 8;
 
 function numbersOf(groups: readonly number[]): string {
@@ -50,7 +52,7 @@ function numbersOf(groups: readonly number[]): string {
   return `${groups.length === 1 ? 'group' : 'groups'} ${named}${more}`;
 }
 
-/** What it lacks to be back, each with the groups that this concerns. */
+/** One message for each reason why the node has not rejoined, with the groups that it affects. */
 function lackingOf(lacking: ReadonlyMap<number, Lack>): string[] {
   const groups = new Map<Lack, number[]>();
   for (const [group, lack] of lacking) {
@@ -60,7 +62,10 @@ function lackingOf(lacking: ReadonlyMap<number, Lack>): string[] {
   return [...groups].map(([lack, all]) => `${lacks[lack]} ${numbersOf(all)}`);
 }
 
-/** A log in doubt may be what its group needs: whoever reads that it is damaged would wipe it. */
+/**
+ * Describes the groups without a working replica. A log in doubt is not called damaged, because an
+ * operator might then wipe data that its group needs.
+ */
 function endedText(ended: readonly number[], { hosting }: Looked): string[] {
   const overdue = new Set(hosting?.doubts?.overdue.map(({ group }) => group));
   const doubtful = ended.filter((group) => overdue.has(group));
@@ -79,7 +84,9 @@ function endedText(ended: readonly number[], { hosting }: Looked): string[] {
   return said;
 }
 
-/** It is ready all the same: it has in memory what those files said. */
+/**
+ * Describes damaged log files. The node is still ready, because it has their contents in memory.
+ */
 function logText({ logFindings }: Looked): string[] {
   const { rotten = [], failure } = logFindings ?? {};
   const said: string[] = [];
@@ -96,13 +103,16 @@ function logText({ logFindings }: Looked): string[] {
 }
 
 export interface Around {
-  /** How many other nodes the region has. */
+  /** The number of other nodes in the region. */
   readonly others: number;
-  /** See rejoining.ts. */
+  /**
+   * The groups that the node has not rejoined yet, and why: see
+   * src/services/node/status/rejoining.ts.
+   */
   readonly lacking: ReadonlyMap<number, Lack>;
-  /** How long its certificate is still good; undefined: it has none. */
+  /** The time until the node's certificate expires, or undefined if it has none. */
   readonly certificateLeftMs?: () => number | undefined;
-  /** Why its key file is not in force. */
+  /** Why the node's key file could not be used, if so. */
   readonly unusableKeys?: () => string | undefined;
 }
 
@@ -117,7 +127,7 @@ export function nodeHealth(
     unready.push('its disk is full, so it rejects writes: it resumes once space is freed');
   }
   if (mode === 'down') unready.push('its log has stopped: the node is about to exit');
-  // What is damaged of a group that this node is to hold nothing of is of no use to anybody.
+  // Damage does not matter in a group of which this node should hold no replica.
   const ended = damagedGroups.filter((group) => {
     return !stoppedGroups.includes(group) && lacking.has(group);
   });
@@ -131,7 +141,7 @@ export function nodeHealth(
   }
   if (others > 0 && connectedPeers.length === 0)
     unready.push('it has no connection to any other node');
-  unready.push(...(node.introductions?.refusals ?? []));
+  unready.push(...(node.handshakes?.refusals ?? []));
   const told = new Set(ended);
   unready.push(...lackingOf(new Map([...lacking].filter(([group]) => !told.has(group)))));
   const reasons = [...unready, ...logText(node)];

@@ -1,6 +1,7 @@
 /**
- * What a storage node shows its operators: whether it is alive, whether it is ready, how it stands,
- * and its metrics. What must hold: looking changes nothing.
+ * The HTTP pages of a storage node: liveness, readiness, status and metrics.
+ *
+ * Invariant: reading a page does not affect the node.
  */
 import { Counter, Gauge } from 'prom-client';
 import type { Registry } from 'prom-client';
@@ -17,7 +18,7 @@ import type { StorageNode } from '../storageNode.ts';
 import type { Space } from '../../../world/freeSpace.ts';
 import { randomName } from '../../../world/random.ts';
 
-/** Of the replicas, the links and the disk. */
+/** Metrics of the replicas, the connections and the disk. */
 function nodeMetrics(node: StorageNode, registry: Registry): void {
   const gauge = gaugesOf(registry);
   const replicas = () => [...node.replicas.values()];
@@ -49,7 +50,7 @@ function nodeMetrics(node: StorageNode, registry: Registry): void {
   });
 }
 
-/** Of the passes in which the log is read again. */
+/** Metrics of log scrubbing. */
 function logMetrics(node: StorageNode, registry: Registry): void {
   const gauge = gaugesOf(registry);
   gauge('log_files_damaged', 'Log files that are currently damaged on disk', () => {
@@ -63,7 +64,7 @@ function logMetrics(node: StorageNode, registry: Registry): void {
   });
 }
 
-/** Of the copies of items. */
+/** Metrics of snapshot transfers between replicas. */
 function copyMetrics(node: StorageNode, registry: Registry): void {
   const gauge = gaugesOf(registry);
   gauge('copies_made', 'Incoming replica copies in progress', () => {
@@ -116,7 +117,7 @@ function counter(registry: Registry, name: string, help: string, value: () => nu
   });
 }
 
-/** Of the disk that the node's folder is on. */
+/** Metrics of the file system that holds the node's data directory. */
 function spaceMetrics(space: () => Promise<Space>, registry: Registry): void {
   const of = (name: string, help: string, bytesOf: (found: Space) => number): void => {
     new Gauge({
@@ -145,11 +146,11 @@ const gaugesOf =
     });
   };
 
-/** Apart from `/status`, which is sent only when it has changed. */
+/** Free space has its own page, because `/status` is sent only when it has changed. */
 export const spacePage = '/space';
 
 export interface Measured {
-  /** Undefined where nothing is kept on a disk. */
+  /** Undefined if the node runs in memory. */
   readonly space: (() => Promise<Space>) | undefined;
   readonly notices: Pick<Notices, 'elected'>;
 }
@@ -183,7 +184,7 @@ export function nodePages(
   };
 }
 
-/** What the control plane looks at, and whoever restarts nodes. */
+/** The pages that the control plane and process supervisors read. */
 export function statePages(node: StorageNode, around: Around): Record<string, PageMaker> {
   const { id } = node.entry;
   const run = randomName();

@@ -1,4 +1,4 @@
-/** What a storage node says of itself, for `triad status` and the control plane. */
+/** The status that a storage node reports to `triad status` and the control plane. */
 import type { Ballot } from '../../../protocol/replication/ballot.ts';
 import { jsonPage } from '../../region/httpServer.ts';
 import type { KnownPage, Page } from '../../region/httpServer.ts';
@@ -20,24 +20,31 @@ export interface GroupStatus {
   readonly replica: string;
   readonly role: 'storage' | 'log';
   readonly phase: 'follower' | 'candidate' | 'leader';
-  /** May answer strong reads now. */
+  /** Whether the replica may serve strongly consistent reads now. */
   readonly serving: boolean;
-  /** The replica that leads, as this one knows, or ''. */
+  /** The leader as known to this replica, or ''. */
   readonly leader: string;
-  /** 0: it waits to become a member. */
+  /** 0 while the replica waits to become a member. */
   readonly epoch: number;
-  /** Of its epoch. */
+  /** The members of the current epoch, and those of them that are storage replicas. */
   readonly members: readonly string[];
   readonly storage: readonly string[];
-  /** The slots it holds and knows to be chosen, also while it waits. */
+  /**
+   * The number of slots that the replica holds and knows to be chosen, even while it waits to join.
+   */
   readonly copied: number;
-  /** Of a copy of items, those that have come: `copied` is 0 until all have. Earlier versions do not say. */
+  /**
+   * The number of snapshot chunks received so far. `copied` is 0 until all have arrived. Earlier
+   * versions omit this.
+   */
   readonly pieces?: number;
+  /** The round of the promised ballot. */
   readonly round: number;
+  /** The length of the log, including truncated slots. */
   readonly log: number;
-  /** Of the leader whose log that is. Earlier versions do not say. */
+  /** The ballot of the leader that this log came from. Earlier versions omit this. */
   readonly logBallot?: Ballot;
-  /** Of those slots the first so many are dropped. */
+  /** The number of slots truncated from the start of the log. */
   readonly base: number;
   readonly commit: number;
 }
@@ -46,34 +53,53 @@ export interface NodeStatus {
   readonly node: string;
   readonly zone: string;
   readonly region: string;
-  /** Of its log: `readOnly` where the disk is full. */
+  /** The log's mode, which is `readOnly` while the disk is full. */
   readonly mode: LogMode;
   readonly peers: readonly string[];
   readonly groups: readonly GroupStatus[];
-  /** What is not well; see nodeHealth.ts. A node of an older version does not say. */
+  /**
+   * The node's problems: see src/services/node/status/nodeHealth.ts. Earlier versions omit this.
+   */
   readonly reasons?: readonly string[];
-  /** What of its config others have to agree with; see terms.ts. */
+  /**
+   * The node's handshake: the settings on which all nodes must agree. See
+   * src/services/region/terms.ts.
+   */
   readonly terms?: Terms;
-  /** Groups that are damaged here, and not built anew yet. */
+  /** The groups that are damaged on this node and have not been rebuilt yet. */
   readonly damaged?: readonly number[];
-  /** Groups whose replicas here may have forgotten the end of their logs: others cannot count on them. */
+  /**
+   * The groups whose replicas here are in doubt. They may have lost the end of their logs, so other
+   * members cannot rely on them.
+   */
   readonly doubtful?: readonly number[];
-  /** Such replicas that have waited for their fellows in vain: they are told as damaged, and not in `groups`. */
+  /**
+   * The replicas in doubt that timed out waiting for the other members. They are listed in
+   * `damaged`, and not in `groups`.
+   */
   readonly overdue?: readonly GroupStatus[];
-  /** Groups of which it keeps something damaged, and no replica: until that is built anew, or given up. */
+  /**
+   * The groups that have damaged data here but no replica, until that data is rebuilt or discarded.
+   */
   readonly remains?: readonly number[];
-  /** The name of its disk, by which groups get members there; earlier versions bear none. */
+  /**
+   * The name of the node's disk, by which new groups assign members to it. Earlier versions cannot
+   * create groups, and omit this.
+   */
   readonly disk?: string;
-  /** It understands `resume`; earlier versions do not. */
+  /** Whether the node supports `resume`. Earlier versions do not. */
   readonly resumes?: boolean;
-  /** It understands `handOver`; earlier versions do not. */
+  /** Whether the node supports `handOver`. Earlier versions do not. */
   readonly handsOver?: boolean;
 }
 
-/** What was told of a replica last, and its state then. */
+/** Each replica's last status, and the state that it was computed from. */
 const told = new WeakMap<Replica, { readonly state: Lasting; readonly status: GroupStatus }>();
 
-/** Of a replica in which nothing has happened it is the same as before: most of thousands rest. */
+/**
+ * Returns the same object as before if the replica has not changed, since most of a node's
+ * thousands of replicas are idle.
+ */
 function groupStatus(replica: Replica): GroupStatus {
   const { group, leader, serving, lasting: state } = replica;
   const { copied, pieces } = replica.progress;
@@ -113,7 +139,7 @@ export function nodeStatus(node: StorageNode, { reasons }: NodeHealth): NodeStat
   const doubtful = node.hosting?.doubts.waiting ?? [];
   const groups = [...node.replicas.values(), ...doubtful].map(groupStatus);
   const { mode, connectedPeers: peers, damagedGroups: damaged } = node;
-  const { terms } = node.introductions;
+  const { terms } = node.handshakes;
   const about = { node: entry.id, zone: entry.zone, region, mode, peers, ...understood };
   const disk = node.hosting?.disk ?? '';
   const inDoubt = doubtful.length > 0 && { doubtful: doubtful.map(({ group }) => group) };
@@ -124,7 +150,7 @@ export function nodeStatus(node: StorageNode, { reasons }: NodeHealth): NodeStat
   return { ...about, disk, groups, reasons, damaged, ...inDoubt, ...inVain, ...left, terms };
 }
 
-/** Of all nodes, as far as they answer. */
+/** Fetches the status of all nodes. The entry of a node that does not respond is undefined. */
 export async function nodeStatuses(
   { nodes }: RegionConfig,
   keys: KeyRing | undefined,
@@ -140,7 +166,10 @@ export async function nodeStatuses(
   );
 }
 
-/** Of the nodes that count: one that has left stays listed for good, and never answers again. */
+/**
+ * Omits the nodes that have left the region. They stay in the config for ever, but never respond
+ * again.
+ */
 export function withoutLeft<T>(
   { nodes }: Pick<RegionConfig, 'nodes'>,
   seen: readonly (T | undefined)[],
@@ -148,13 +177,18 @@ export function withoutLeft<T>(
   return seen.filter((each, i) => each !== undefined || nodes[i]!.leaving !== true);
 }
 
-/** Of all groups that a node keeps anything of, be it damaged: no other group may get one of them. */
+/**
+ * The numbers of all groups of which a node holds any data, even damaged. No new group may reuse
+ * one of them.
+ */
 export function numbersOn(status: NodeStatus | undefined): readonly number[] {
   const { groups = [], overdue = [], remains = [] } = status ?? {};
   return [...[...groups, ...overdue].map(({ group }) => group), ...remains];
 }
 
-/** A region with the groups that were made while it ran, as its nodes tell. */
+/**
+ * Extends a region's config with the groups that were created at run time, according to its nodes.
+ */
 export function withPlaced(
   region: RegionConfig,
   seen: readonly (NodeStatus | undefined)[],
@@ -169,7 +203,7 @@ export function withPlaced(
   return { ...region, groups: [...region.groups, ...groups.sort((a, b) => a.number - b.number)] };
 }
 
-/** Each field of a group: one that is left out does not compile. */
+/** Lists every field of a group's status, so that omitting one is a compile error. */
 const compared: Readonly<Record<keyof GroupStatus, true>> = {
   group: true,
   replica: true,
@@ -190,7 +224,7 @@ const compared: Readonly<Record<keyof GroupStatus, true>> = {
 };
 const fields = Object.keys(compared) as readonly (keyof GroupStatus)[];
 
-/** Lists that are one and the same hold the same; others may, and then the page is sent once more. */
+/** Compares arrays by identity. A false negative only causes the page to be sent once more. */
 function sameStatus(a: NodeStatus, b: NodeStatus): boolean {
   const about = ({ groups: _, ...node }: NodeStatus): string => JSON.stringify(node);
   if (about(a) !== about(b) || a.groups.length !== b.groups.length) return false;
@@ -201,8 +235,9 @@ function sameStatus(a: NodeStatus, b: NodeStatus): boolean {
 }
 
 /**
- * The status as a page that is sent only where something of it has changed: of thousands of groups at
- * rest it would take more than all they do. `run` names the process.
+ * Serves the status with an ETag, so that it is sent only when it has changed. For thousands of
+ * idle groups, serializing it would cost more than all their other work. `run` identifies the
+ * process.
  */
 export function statusPage(
   look: () => NodeStatus,
@@ -219,7 +254,10 @@ export function statusPage(
   };
 }
 
-/** Those groups alone; undefined: too few nodes answer to know all. */
+/**
+ * The groups that were created at run time, or undefined if too few nodes responded to know all of
+ * them.
+ */
 export function placedIn(
   region: RegionConfig,
   seen: readonly (NodeStatus | undefined)[],

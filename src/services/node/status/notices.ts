@@ -1,13 +1,15 @@
 /**
- * Lines of the log that operators look for: what became of a node's disk and of its log, and which
- * groups it leads. What must hold: each change is told once, and of thousands of groups few are named.
+ * Logs the changes that operators look for: the state of a node's disk and log, and which groups it
+ * leads.
+ *
+ * Invariant: each change is logged once, and lists only a few of possibly thousands of groups.
  */
 import type { Logger } from 'pino';
 import type { LogMode } from '../../../storage/log/log.ts';
 import type { Clock, Timer } from '../../../world/clock.ts';
 import type { LogFindings } from '../disk/logScrubbing.ts';
 
-/** What of a node is looked at. */
+/** The parts of a node that are polled. */
 export interface Noticed {
   readonly mode: LogMode;
   readonly slow: boolean;
@@ -27,11 +29,14 @@ export class Notices {
   #mode: LogMode = 'up';
   #slow = false;
   #isLow = false;
-  /** Damaged files of the log that were told, and whether one of them was still there. */
+  /**
+   * The number of damaged log files reported so far, and whether any of them still existed at the
+   * last poll.
+   */
   #found = 0;
   #isRotten = false;
   #led: ReadonlySet<number> = new Set();
-  /** Groups that this node has come to lead since it began. */
+  /** How many times this node has become a leader since startup. */
   #elected = 0;
 
   constructor(node: Noticed, clock: Clock, logger: Pick<Logger, 'info' | 'warn' | 'error'>) {

@@ -1,8 +1,12 @@
 /**
- * Whether a node that was started, or whose replicas were replaced, is back: it holds what the others
- * say it is a member with, up to date, and builds no copy any more. What must hold: an empty node is
- * never taken for one that has nothing to do, nor one that was cut off for one that was there all the
- * while; where all is well nobody is asked.
+ * Determines whether a node has rejoined its groups after a restart or a replacement of its
+ * replicas. It has rejoined once it holds an up-to-date replica of every group that lists it as a
+ * member, and is no longer copying any.
+ *
+ * Invariants:
+ * - An empty node is never mistaken for one that should hold no replicas.
+ * - A node that was cut off is never assumed to be up to date.
+ * - A node that has rejoined sends no requests while it stays healthy.
  */
 import type { Clock, Timer } from '../../../world/clock.ts';
 import type { Wire } from '../../../world/wire.ts';
@@ -15,7 +19,7 @@ import type { Replicas } from '../hosting/replicas.ts';
 import type { Where } from '../serving/scrubAnswers.ts';
 import { UnheardLeaders } from './unheardLeaders.ts';
 
-/** What a node still lacks of a group, as an operator is told. */
+/** The reasons why a node has not rejoined a group, as shown to operators. */
 export const lacks = {
   unknown: 'membership is not yet known for',
   lost: 'it is waiting for a new replica of',
@@ -28,13 +32,16 @@ export const lacks = {
 } as const;
 export type Lack = keyof typeof lacks;
 
-/** Of the replica here. */
+/** The position of this node's replica. */
 export interface Own extends Where {
-  /** The slots that its log holds. */
+  /** The length of the replica's log. */
   readonly length: number;
-  /** The leader whose log that is. */
+  /** The leader that this log came from. */
   readonly follows: string;
-  /** What it granted before it was started is not known: the next leader waits for that. */
+  /**
+   * Whether a lease granted before the restart may still be valid, which the next leader would have
+   * to wait out.
+   */
   readonly granted: boolean;
 }
 
@@ -44,7 +51,10 @@ export interface Home {
   readonly group: GroupConfig;
 }
 
-/** Of one group, by what is here and what the other nodes answer; undefined: nothing. */
+/**
+ * Why the node has not rejoined a group, judging by its own replica and the other nodes' responses.
+ * Undefined if it has.
+ */
 export function lackOf(
   { node, role, group }: Home,
   own: Own | undefined,
@@ -60,24 +70,28 @@ export function lackOf(
   const mine = members.find((member) => nodeOf(group, member) === node);
   if (mine === undefined) {
     if (own !== undefined) return 'lost';
-    // A log replica has taken the place of one that failed, until somebody has a copy again.
+    // A log replica has replaced a failed storage replica, and this node may be chosen to build the
+    // new one.
     const isShort = epoch > 1 && storage.length < members.length;
     return isShort && role === 'storage' ? 'short' : undefined;
   }
   if (own?.replica !== mine) return 'lost';
   const leader = known.find((each) => each.serving && each.epoch === epoch);
   if (leader === undefined) return 'leaderless';
-  // A leader that was cut off has gone on writing what nobody has chosen.
+  // A deposed leader that was cut off may have appended entries that were never chosen.
   const held = own.follows === leader.replica ? own.length : own.commit;
   if (own.epoch < epoch || held < leader.commit) return 'behind';
   return own.granted ? 'granted' : undefined;
 }
 
-/** Between two looks. */
+/** The interval between checks. */
 const lookMs = 250;
 const askMs = 1_000;
 const looksBetween = 8;
-/** Where nothing was lacking, one look of so many is taken: each goes through thousands of groups. */
+/**
+ * Once the node has rejoined, only one in this many checks runs, because each one scans thousands
+ * of groups.
+ */
 const looksAtRest = 4;
 
 export interface RejoiningOptions {
@@ -86,11 +100,11 @@ export interface RejoiningOptions {
   readonly replicas: ReadonlyMap<number, Replica> & Pick<Replicas, 'changes'>;
   readonly wire: Wire;
   readonly clock: Clock;
-  /** The other nodes that it has a link to, on which they answer. */
+  /** The peers that are connected and responsive. */
   readonly connected: () => readonly string[];
   /**
-   * The groups that were made while the region ran, as the other nodes tell; undefined: too few of them
-   * answer to know all.
+   * Fetches the groups that were created at run time. Resolves to undefined if too few nodes
+   * respond to know all of them.
    */
   readonly placed?: () => Promise<readonly GroupConfig[] | undefined>;
 }
@@ -102,17 +116,17 @@ export class Rejoining {
   readonly #timer: Timer;
   readonly #lacking: Map<number, Lack>;
   readonly #unheard: UnheardLeaders;
-  /** The replicas that were here when nothing was lacking of their groups. */
+  /** For each rejoined group, the replica that this node had at that time. */
   readonly #settled = new Map<number, Replica | undefined>();
   #looking = false;
   #groups: readonly GroupConfig[];
   #isTold = false;
-  /** All that are here stand in `#lacking`, or are settled. */
+  /** The replicas and groups for which each group is known to be either blocked or rejoined. */
   #seen: { readonly changes: number; readonly groups: readonly GroupConfig[] } | undefined;
-  /** Looks until the others are asked again which groups there are. */
+  /** The number of checks until the list of groups is fetched again. */
   #looksLeft = 0;
   #looks = 0;
-  /** The nodes that it had links to at the last look. */
+  /** The nodes that were reachable at the last check. */
   #reached = '';
 
   constructor(o: RejoiningOptions) {
@@ -129,17 +143,20 @@ export class Rejoining {
     this.#unheard = new UnheardLeaders(region, o.replicas);
     this.#lacking = new Map(region.groups.map(({ number }) => [number, 'unknown']));
     this.#timer = clock.every(lookMs, () => {
-      // What nobody could answer is asked again.
+      // The next check retries any request that failed.
       this.#look().catch(() => undefined);
     });
   }
 
-  /** Without a link to anybody it may be replaced meanwhile, and would not know. */
+  /** A node without any connection may have its replicas replaced without knowing it. */
   get #isAlone(): boolean {
     return this.#links.length > 0 && this.#o.connected().length === 0;
   }
 
-  /** The same with a link to some, as in a zone that is cut off; told once, when links have come or gone. */
+  /**
+   * Whether the node cannot reach a majority of some group, as in an isolated zone. This is true
+   * only once per change in connectivity.
+   */
   #isCutOff(): boolean {
     const { node, replicas, region } = this.#o;
     const reached = [node, ...this.#o.connected()];
@@ -153,7 +170,10 @@ export class Rejoining {
     });
   }
 
-  /** What is lacking, and of which groups; until it was looked at, what is new here is not known. */
+  /**
+   * The groups that the node has not rejoined, and why. A new replica counts as `unknown` until it
+   * has been checked.
+   */
   get lacking(): ReadonlyMap<number, Lack> {
     const { changes } = this.#o.replicas;
     if (this.#seen?.changes === changes && this.#seen.groups === this.#groups) return this.#lacking;
@@ -164,7 +184,9 @@ export class Rejoining {
     return this.#lacking;
   }
 
-  /** The groups of which something is lacking, or that were given another replica here, or none. */
+  /**
+   * The groups that have not been rejoined, or whose local replica was since replaced or removed.
+   */
   get #open(): readonly GroupConfig[] {
     const { replicas } = this.#o;
     return this.#groups.filter(({ number }) => {
@@ -198,8 +220,9 @@ export class Rejoining {
   }
 
   /**
-   * True where any group lacks its leader so. The others are asked about it once that is over, and not
-   * before: they may be in the middle of thousands of elections.
+   * Marks the groups whose leader is unreachable, and returns whether there are any. The other
+   * nodes are asked about them only once that has ended, because they may be busy with thousands of
+   * elections.
    */
   #markUnheard(): boolean {
     const { node, connected, clock } = this.#o;
@@ -211,7 +234,9 @@ export class Rejoining {
     return [...this.#lacking.values()].includes('unheard');
   }
 
-  /** Which groups there are: some may be gone that were lacking. */
+  /**
+   * Refreshes the list of groups, since a group that has not been rejoined may have been deleted.
+   */
   async #ask(): Promise<void> {
     this.#looksLeft -= 1;
     if (this.#looksLeft > 0 && this.#isTold) return;
@@ -228,7 +253,7 @@ export class Rejoining {
     }
   }
 
-  /** The others were asked in this look which groups there are. */
+  /** Whether the list of groups was fetched during this check. */
   get #isUpToDate(): boolean {
     return this.#o.placed === undefined || this.#looksLeft === looksBetween;
   }
@@ -240,7 +265,7 @@ export class Rejoining {
     const replica = this.#o.replicas.get(number);
     const home = { node: this.#o.node, role: this.#role, group };
     const lack = lackOf(home, replica && this.#own(replica), others);
-    // The last one stays until it is known that there are no others.
+    // The last blocked group stays blocked until a fresh list shows that there are no new groups.
     const isLast = this.#lacking.size === 1 && this.#lacking.has(number) && !this.#isUpToDate;
     if (lack !== undefined) this.#lacking.set(number, lack);
     else if (isLast) this.#looksLeft = 0;

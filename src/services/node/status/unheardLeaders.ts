@@ -1,18 +1,22 @@
 /**
- * The groups that go on without this node, as where it is cut off from their leaders alone. What must
- * hold: nobody is asked, and neither a failover nor a hand-over counts, also while a node is gone for good.
+ * Finds the groups that continue without this node, for example because it is cut off from only
+ * their leaders.
+ *
+ * Invariants:
+ * - The check sends no messages.
+ * - A failover or leadership transfer is not reported, even while some node is permanently down.
  */
 import type { RegionConfig } from '../../region/regionConfig.ts';
 import { nodeOf } from '../../region/replicaNames.ts';
 import type { Replica } from '../../replica/replica.ts';
 
-/** A failover takes one. */
+/** A group is reported after this many lease periods. A failover takes one. */
 const leasesMax = 2;
 
 export class UnheardLeaders {
   readonly #region: RegionConfig;
   readonly #replicas: ReadonlyMap<number, Replica>;
-  /** Since when each look has found the group's leader to be nobody, or out of reach. */
+  /** For each group, since when its leader has been continuously unknown or unreachable. */
   #sinceMs = new Map<number, number>();
 
   constructor(region: RegionConfig, replicas: ReadonlyMap<number, Replica>) {
@@ -20,7 +24,10 @@ export class UnheardLeaders {
     this.#replicas = replicas;
   }
 
-  /** Those of which that has lasted. `reached`: this node, and those that answer it. */
+  /**
+   * The groups whose leader has been unreachable for too long. `reached` lists this node and its
+   * responsive peers.
+   */
   look(reached: readonly string[], nowMs: number): ReadonlySet<number> {
     const since = (group: number): number => this.#sinceMs.get(group) ?? nowMs;
     const unheard = this.#unheard(reached);
