@@ -1,7 +1,11 @@
 /**
- * `triad scrub --mend`: what a scrub found wrong is put right where somebody has it right. What must
- * hold: a copy is accused only where most members of its group equal what the archive tells; nothing is
- * taken out of the archive but what is damaged there, and that only once the present can be rebuilt without it.
+ * Implements `triad scrub --mend`, which repairs the damage that a scrub found wherever an intact
+ * copy exists.
+ *
+ * Invariants:
+ * - A replica is rebuilt only if more replicas of its group match the archive than differ from it.
+ * - Only damaged objects are removed from the archive, and only once the current state can be
+ *   rebuilt without them.
  */
 import type { Archive, Finding } from '../../storage/archive/archive.ts';
 import type { NodeLink } from '../requests/nodeLink.ts';
@@ -14,12 +18,12 @@ export interface MendingOptions {
   readonly signal: AbortSignal;
 }
 
-/** Snapshots of large groups take their time. */
+/** The timeout is long because a snapshot of a large group is slow. */
 const askMs = 3_600_000;
 
 type Ask = (link: NodeLink, op: ScrubAsk) => Promise<boolean>;
 
-/** Tells what was done, in words. */
+/** Repairs one group and returns a human-readable description of each outcome. */
 export async function mend(scrubbed: GroupScrub, o: MendingOptions): Promise<readonly string[]> {
   const { group, archive: findings } = scrubbed;
   const ask: Ask = async (link, op) => {
@@ -80,7 +84,8 @@ class ArchiveMending {
       return isListed ? 'its manifest was rewritten' : `no manifest lists the segments of ${slots}`;
     }
     if (kind === 'hole') {
-      // An archive may begin with a snapshot, but nothing is listed behind a hole in its midst.
+      // An archive may start at a snapshot, but the manifest cannot list segments after a hole in
+      // the middle.
       const begins = first === 1 && (await this.#isPassed(last));
       return begins ? lostText(slots) : `restore the archive's objects: no node has ${slots}`;
     }
@@ -94,7 +99,11 @@ class ArchiveMending {
     return lostText(slots);
   }
 
-  /** It may be all that the archive has of its slots: that of a group that split from another one begins so. */
+  /**
+   * Removes a damaged snapshot, but only once it is no longer needed. The snapshot may be the
+   * archive's only copy of its slots, because the archive of a group created by a split starts with
+   * one.
+   */
   async #snapshot(slot: number): Promise<string> {
     const { archive } = this.#o;
     const { group, rebuilt } = this.#scrubbed;
@@ -103,7 +112,7 @@ class ArchiveMending {
     if (rebuilt.sum === undefined && !(await this.#isPassed(slot))) {
       return `${it} was kept because it cannot be replaced yet: try again once the live replicas match`;
     }
-    // Nothing was written since: the new one has taken its place.
+    // If the group has had no writes since that slot, the new snapshot overwrote the damaged one.
     if (await snapshots.isWhole(slot)) return `${it} was rewritten from a live replica`;
     const isFirst = (await archive.firstOf(group)) > 1 && (await snapshots.slots())[0] === slot;
     await snapshots.remove(slot);
@@ -111,7 +120,11 @@ class ArchiveMending {
     return `${it} was removed: the region cannot be restored to times before the next snapshot`;
   }
 
-  /** Whether a snapshot makes all up to a slot needless for all later times; one of the live copies does, too. */
+  /**
+   * Returns whether an intact snapshot at or after `last` makes the slots up to `last` unnecessary
+   * for restores to later times. If there is none and all live replicas agree, asks a node to take
+   * one.
+   */
   async #isPassed(last: number): Promise<boolean> {
     const { archive, links } = this.#o;
     const { group, copies } = this.#scrubbed;

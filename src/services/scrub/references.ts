@@ -1,6 +1,9 @@
 /**
- * What live copies are compared with: each group rebuilt from the archive. What must hold: one that was
- * equal to all of them, and no other, becomes a snapshot of the archive.
+ * Builds the reference copies that a scrub compares live replicas with. Each is a group rebuilt
+ * from the archive.
+ *
+ * Invariant: A reference copy is saved as an archive snapshot only if it matched every live
+ * replica.
  */
 import type { Archive } from '../../storage/archive/archive.ts';
 import type { ItemChecksum } from '../../storage/items/itemSnapshot.ts';
@@ -15,7 +18,7 @@ export class References {
   readonly #signal: AbortSignal;
   readonly #copies = new Map<number, RebuiltCopy>();
 
-  /** `engine` is a store for this alone. */
+  /** `engine` must be a scratch store that nothing else uses. */
   constructor(archive: Archive, engine: Engine, signal: AbortSignal) {
     this.#archive = archive;
     this.#engine = engine;
@@ -29,7 +32,10 @@ export class References {
     return copy.build();
   };
 
-  /** To be called with what came of the comparison; `unsaved` is told of a snapshot that failed. */
+  /**
+   * Releases a group's reference copy after the comparison, first offering it as a snapshot if all
+   * replicas matched. Calls `unsaved` if saving the snapshot fails.
+   */
   async judged(
     scrubbed: GroupScrub,
     unsaved?: (group: number, error: unknown) => void,
@@ -37,7 +43,7 @@ export class References {
     const copy = this.#copies.get(scrubbed.group);
     this.#copies.delete(scrubbed.group);
     try {
-      // The verdict stands, and the next one may be kept.
+      // A failure to save does not change the verdict, and the next scrub tries again.
       if (scrubbed.verdict === 'equal')
         await copy?.save().catch((error: unknown) => unsaved?.(scrubbed.group, error));
     } finally {

@@ -1,6 +1,7 @@
 /**
- * `triad scrub`: all groups of a region, a few at once. What must hold: what it makes on this
- * machine is removed, however it ends.
+ * Implements `triad scrub`, which scrubs all groups of a region, a few at a time.
+ *
+ * Invariant: Its temporary files are removed whether it succeeds, fails or is aborted.
  */
 import { Archive } from '../../storage/archive/archive.ts';
 import { scratchEngine } from '../../storage/items/scratchEngine.ts';
@@ -17,23 +18,29 @@ import { GroupScrubber } from './scrubGroup.ts';
 import type { GroupScrub } from './scrubGroup.ts';
 
 export interface SeenArchive {
-  /** The first slot that it listed. */
+  /** The first slot that the archive listed. */
   readonly first: number;
-  /** The one that was compared. */
+  /** The slot at which the replicas were compared. */
   readonly slot: number;
 }
 
 interface ScrubOptions {
   readonly region: RegionConfig;
-  /** Of these groups alone. */
+  /** Restricts the scrub to these groups. */
   readonly groups?: readonly number[];
   readonly signal: AbortSignal;
   readonly keys?: KeyRing | undefined;
-  /** How groups were when they were scrubbed last: what has been of no use since then leaves the archive. */
+  /**
+   * The state of each group's archive at its previous scrub. Objects that were already obsolete
+   * then are deleted.
+   */
   readonly seen?: Map<number, SeenArchive>;
-  /** What was rebuilt has not become a snapshot: until one does, nothing more leaves the archive. */
+  /**
+   * Called when a reference copy could not be saved as a snapshot. Until a snapshot is saved,
+   * nothing more can be removed from the archive.
+   */
   readonly unsaved?: (group: number, error: unknown) => void;
-  /** What is found wrong is put right where that is possible. */
+  /** Whether to repair the damage that is found, where possible. */
   readonly mends?: boolean;
   readonly progress?: (done: number, all: number) => void;
 }
@@ -84,7 +91,10 @@ export async function scrub(o: ScrubOptions): Promise<ScrubReport> {
   }
 }
 
-/** Removes what was of no use at the last scrub already; tells what the next one is to go by. */
+/**
+ * Deletes archive objects that were already obsolete at the previous scrub, and returns the state
+ * to pass to the next one.
+ */
 async function tidied(
   archive: Archive,
   { group, slot = 0 }: GroupScrub,
@@ -94,7 +104,9 @@ async function tidied(
   return { first: await archive.removeBefore(group, last?.first ?? 1), slot };
 }
 
-/** In order, a few at once; the first that fails ends all. */
+/**
+ * Runs `work` on the groups in order, with limited concurrency. The first failure stops the run.
+ */
 async function eachOf(
   groups: readonly number[],
   { progress, signal }: ScrubOptions,

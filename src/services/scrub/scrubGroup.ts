@@ -1,12 +1,15 @@
 /**
- * The scrub of one group: its live copies at one position of the log, and the one that is rebuilt
- * from the archive alone; src/protocol/scrub.ts decides what is compared with what. What must hold:
- * what is compared was read at one slot; a copy that could not be read is told, never passed over.
+ * Scrubs one group by comparing its live replicas with a reference copy rebuilt from the archive
+ * alone. The comparison rules are in src/protocol/scrub.ts.
  *
- * A scrub picks a slot slightly beyond the leader's commit index. Each replica snapshots its items
- * there and computes a checksum while it keeps serving. The reference copy is built from the latest
- * snapshot and later segments by independent code. Any replica that differs is reported, even if
- * all do. Without a reference copy, the scrub is incomplete and blames no replica.
+ * A scrub picks a marker slot slightly beyond the leader's commit index. Each replica snapshots its
+ * items there and computes a checksum while it keeps serving. The reference copy is built from the
+ * latest snapshot and later segments by independent code. Any replica that differs is reported,
+ * even if all do. Without a reference copy, the scrub is incomplete and blames no replica.
+ *
+ * Invariants:
+ * - All copies that are compared were read at the same slot.
+ * - A replica that could not be read is reported, never skipped.
  */
 import { compare, init, mark, rebuild } from '../../protocol/scrub.ts';
 import type { CopyReport, Scrubber, Step } from '../../protocol/scrub.ts';
@@ -23,7 +26,10 @@ import type { Archived, Where } from '../node/serving/scrubAnswers.ts';
 export interface CopyResult {
   readonly node: string;
   readonly replica: string;
-  /** `alike`: the live copies are one another's equals, and there is no rebuilt one to judge by. */
+  /**
+   * `equal` and `differs` compare the replica with the reference copy. Without a reference copy,
+   * the state is `alike` if all live replicas match each other, and `unjudged` if they do not.
+   */
   readonly state: 'equal' | 'differs' | 'alike' | 'unjudged' | 'unread';
   readonly sum?: string;
   readonly items?: number;
@@ -33,15 +39,17 @@ export interface CopyResult {
 
 export interface GroupScrub {
   readonly group: number;
-  /** `partial`: nothing differs, and not all could be compared. */
+  /** `partial` means that no difference was found, but some copies could not be compared. */
   readonly verdict: 'equal' | 'differs' | 'partial';
   /** The slot at which the copies were read. */
   readonly slot?: number;
   readonly copies: readonly CopyResult[];
   readonly rebuilt: Partial<ItemChecksum> & { readonly why?: string };
-  /** What is wrong with the archive itself. */
+  /** Damage found in the archive itself. */
   readonly archive: readonly Finding[];
-  /** What was done about it before; see mend.ts. */
+  /**
+   * The repairs that were attempted before this result was taken. See src/services/scrub/mend.ts.
+   */
   readonly mended?: readonly string[];
 }
 
@@ -50,25 +58,30 @@ interface GroupScrubOptions {
   readonly links: readonly NodeLink[];
   readonly clock: Clock;
   readonly signal: AbortSignal;
-  /** Undefined: the region has none. */
+  /** Undefined if the region has no archive. */
   readonly archive: Archive | undefined;
   readonly rebuiltAt: (group: number, slot: number) => Promise<ItemChecksum>;
 }
 
 const askMs = 2_000;
-/** A large copy takes its time. */
+/** The timeout is long because computing the checksum of a large replica is slow. */
 const checksumMs = 3_600_000;
-/** For a replica to come to the marker. */
+/** How long a replica may take to reach the marker slot. */
 const waitMs = 2_000;
 const pauseMs = 200;
 const attemptsMax = 24;
-/** Nodes that are silent so often are not waited for. */
+/**
+ * After this many attempts in which a node did not answer, the scrub proceeds without that node.
+ */
 const silentMax = 3;
 
 interface Leader {
   readonly link: NodeLink;
   readonly where: Where;
-  /** Where the storage members are, by their names; undefined: their node does not answer. */
+  /**
+   * The link to each storage replica's node, by replica name. Undefined if the node does not
+   * answer.
+   */
   readonly copies: ReadonlyMap<string, NodeLink | undefined>;
 }
 
@@ -120,7 +133,7 @@ export class GroupScrubber {
     return JSON.parse(answer.value ?? 'null') as T;
   }
 
-  /** Who leads the newest epoch and serves, and where its storage members are. */
+  /** Finds the serving leader of the newest epoch, and the nodes of its storage replicas. */
   async #leader(): Promise<Leader | undefined> {
     const all = await Promise.all(
       this.#o.links.map(async (link) => ({ link, where: await this.#where(link) })),
@@ -141,8 +154,9 @@ export class GroupScrubber {
   }
 
   /**
-   * The copies at one position that no replica had passed: the leader's commit, and a margin beyond
-   * it as large as what is written until all have been asked.
+   * Reads all replicas at a slot that none of them has passed yet. That slot is the leader's commit
+   * index plus a margin, which adapts to the number of writes that arrive while the requests are in
+   * flight.
    */
   async #marked(): Promise<Marked | undefined> {
     let [margin, silent] = [0, 0];
@@ -178,7 +192,7 @@ export class GroupScrubber {
     const asked = [...copies].map(async ([replica, link]) => {
       const ask = { kind: 'checksum', slot, waitMs } as const;
       const reading = link && (await this.#ask<Reading>(link, ask, checksumMs));
-      // The others need not be waited for.
+      // Throwing avoids waiting for the other replicas.
       if (reading?.kind === 'passed') throw new Passed(reading.applied);
       return [replica, reading] as const;
     });
@@ -207,7 +221,7 @@ export class GroupScrubber {
     }
   }
 
-  /** Has the leader archive up to the slot; who leads may change meanwhile. */
+  /** Asks the leader to archive up to `slot`, and follows the leadership if it moves. */
   async #archived(slot: number, link: NodeLink): Promise<Archived> {
     let archived: Archived = { through: 0 };
     let leader: NodeLink | undefined = link;
@@ -225,22 +239,22 @@ export class GroupScrubber {
 
 interface Rebuilt {
   readonly copy?: ItemChecksum;
-  /** Why there is none. */
+  /** The reason why there is no copy. */
   readonly why?: string;
-  /** The archive does not hold what it lists. */
+  /** Whether the archive is missing something that it lists, or holds it corrupted. */
   readonly damaged: boolean;
   readonly findings: readonly Finding[];
 }
 
 function taken(step: Step<Scrubber> | undefined): Scrubber {
-  if (step === undefined) throw new Error('scrub: a step that must be possible is not');
+  if (step === undefined) throw new Error('scrub: an action that must be enabled is disabled');
   return step.state;
 }
 
 const copyOf = (reading: Reading): string =>
   reading.kind === 'read' ? reading.sum : `no copy: ${reading.kind}`;
 
-/** What each copy is, measured by the rebuilt one. */
+/** Classifies each replica by comparing it with the reference copy. */
 function judged(
   { slot, leader, readings }: Marked,
   rebuilt: ItemChecksum | undefined,
@@ -263,7 +277,9 @@ function judged(
   });
 }
 
-/** The replicas in alarm, as the protocol has it. */
+/**
+ * Runs the scrub protocol on the readings and returns the replicas for which it raises an alarm.
+ */
 function accused(
   slot: number,
   { sum }: ItemChecksum,

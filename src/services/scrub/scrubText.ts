@@ -1,4 +1,4 @@
-/** The result of a scrub as it is shown to a person. */
+/** Formats the result of a scrub for the terminal. */
 import type { Finding } from '../../storage/archive/archive.ts';
 import type { ScrubReport } from './scrub.ts';
 import type { CopyResult, GroupScrub } from './scrubGroup.ts';
@@ -35,7 +35,7 @@ function lines(scrubbed: GroupScrub): string[] {
   return [head, ...[...mended, ...told].map((line) => `    ${line}`)];
 }
 
-/** What is to be said of a group that is not all equal. */
+/** Returns the lines that explain why a group's verdict is not `equal`. */
 export function toldOf({ copies, rebuilt: { why }, archive }: GroupScrub): string[] {
   const told = copies.map(({ node, replica, state, why: reason }) => {
     return `${node || 'no node'} ${replica}: ${words[state]}${reason === undefined ? '' : ` (${reason})`}`;
@@ -63,7 +63,10 @@ export function scrubText({ region, groups }: ScrubReport): string {
   return [`region ${region}`, '', ...shown, '', sums, ''].join('\n');
 }
 
-/** 0: all is equal; 1: something differs; 3: not all could be compared. */
+/**
+ * Returns 0 if all groups are equal, 1 if any differs, and otherwise 3, for an incomplete
+ * comparison.
+ */
 export function scrubExitCode({ groups }: ScrubReport): number {
   if (groups.some(({ verdict }) => verdict === 'differs')) return 1;
   return groups.every(({ verdict }) => verdict === 'equal') ? 0 : 3;

@@ -1,8 +1,10 @@
 /**
- * Scrubs that run by themselves, without end: each group has its turn, at a set pace. What must hold:
- * every group is compared at least once in `everyMs`, as long as its copies can be read; one is at a
- * time, so that whoever uses the region does not feel it; what was found stays told until that group is
- * found to be equal.
+ * Schedules continuous background scrubs, visiting the groups in turn at a fixed pace.
+ *
+ * Invariants:
+ * - Every group whose replicas can be read is compared at least once per `everyMs`.
+ * - Only one group is scrubbed at a time, so that clients are not slowed down.
+ * - A finding stays in the status until a later scrub finds its group equal.
  */
 import type { Clock, Timer } from '../../world/clock.ts';
 import type { GroupScrub } from './scrubGroup.ts';
@@ -11,29 +13,41 @@ import { toldOf } from './scrubText.ts';
 export const dayMs = 86_400_000;
 
 export interface ScrubbingOptions {
-  /** As they are now: some are made and dropped meanwhile. */
+  /** Returns the current groups, which change as groups are created and dropped. */
   readonly groups: () => readonly number[];
   readonly everyMs: number;
   readonly clock: Clock;
   readonly wallMs: () => number;
   readonly scrubGroup: (group: number, signal: AbortSignal) => Promise<GroupScrub>;
-  /** Without an archive live copies that are alike are all that can be had. */
+  /**
+   * Whether the region has an archive. Without one, a scrub is complete if the live replicas match
+   * each other.
+   */
   readonly archives: boolean;
-  /** Something differs, and did not when this group was compared last. */
+  /** Called when a group differs that did not differ at its previous scrub. */
   readonly found: (group: number, told: readonly string[]) => void;
-  /** A group could not be compared, and not for this reason before; it is tried again. */
+  /**
+   * Called when a group could not be compared, unless its previous scrub failed for the same
+   * reason. The scrub is retried.
+   */
   readonly failed: (group: number, error: unknown) => void;
 }
 
-/** For operators and programs; in seconds, since the control plane has known a group where nothing is older. */
+/**
+ * The status of background scrubs, for operators and monitoring. For a group that has not been
+ * compared yet, the age counts from when the control plane learned of the group.
+ */
 export interface ScrubStatus {
-  /** Groups that were compared since the control plane began. */
+  /** The number of groups compared since the control plane started. */
   readonly compared: number;
-  /** How long ago the group was compared that waits longest. */
+  /** The longest time since any group was last compared. */
   readonly oldestSeconds: number;
-  /** Groups whose last scrub could not compare all; earlier versions do not say. */
+  /** The number of groups whose last scrub was incomplete. Earlier versions omit this field. */
   readonly lacking?: number;
-  /** What differs, or is wrong with the archive. */
+  /**
+   * The groups with differing replicas or a damaged archive. `seconds` is the age of the finding,
+   * and `told` lists its messages.
+   */
   readonly findings: readonly {
     readonly group: number;
     readonly seconds: number;
@@ -41,22 +55,24 @@ export interface ScrubStatus {
   }[];
 }
 
-/** A process that begins has other things to do. */
+/** Delays the first scrub, because a process is busy right after it starts. */
 const firstMs = 60_000;
-/** A part of the time is kept for scrubs that take long, or have to be done again. */
+/**
+ * A pass is spread over this fraction of the period. The rest is slack for slow scrubs and retries.
+ */
 const paceShare = 0.8;
-/** One that came to nothing is done again after this, or sooner where all are done more often. */
+/** The delay before a failed scrub is retried. It is shorter if the scrub period is short. */
 const againMs = 600_000;
-/** One that was found to differ: it may have been mended since. */
+/** The delay before a group that differed is scrubbed again, in case it has been repaired. */
 const mendedMs = 3_600_000;
 const tickMs = 1_000;
 
 interface Turn {
   dueMs: number;
-  readonly knownMs: number;
+  readonly firstSeenMs: number;
   comparedMs: number | undefined;
-  told: readonly string[];
-  /** Why its last scrub could not compare all. */
+  problems: readonly string[];
+  /** The reason why the group's last scrub was incomplete. */
   lack?: string | undefined;
 }
 
@@ -88,8 +104,9 @@ export class Scrubbing {
   }
 
   /**
-   * First turns are spread over a pass, by the wall clock: a control plane that is started anew goes on where the
-   * last one was, and does not begin with the first groups again.
+   * Brings the schedule in line with the current groups. Their first scrubs are spread over a pass
+   * by the wall clock, so that a restarted control plane continues where it stopped instead of
+   * starting again with the first groups.
    */
   #follow(groups: readonly number[], nowMs: number): void {
     const there = new Set(groups);
@@ -100,7 +117,7 @@ export class Scrubbing {
     for (const [i, group] of groups.entries()) {
       if (this.#turns.has(group)) continue;
       const inMs = Math.max(Math.min(firstMs, paceMs), (leftMs + i * paceMs) % passMs);
-      const turn = { dueMs: nowMs + inMs, knownMs: nowMs, comparedMs: undefined, told: [] };
+      const turn = { dueMs: nowMs + inMs, firstSeenMs: nowMs, comparedMs: undefined, problems: [] };
       this.#turns.set(group, turn);
     }
   }
@@ -116,16 +133,16 @@ export class Scrubbing {
       const differs = scrubbed.verdict === 'differs';
       turn.dueMs = clock.nowMs() + (differs ? Math.min(mendedMs, paceMs) : paceMs);
       turn.comparedMs = clock.nowMs();
-      const isNews = turn.told.length === 0;
-      turn.told = differs ? toldOf(scrubbed) : [];
-      if (isNews && turn.told.length > 0) found(group, turn.told);
+      const isNews = turn.problems.length === 0;
+      turn.problems = differs ? toldOf(scrubbed) : [];
+      if (isNews && turn.problems.length > 0) found(group, turn.problems);
     } catch (error) {
       if (!this.#closed.signal.aborted && String(error) !== turn.lack) failed(group, error);
       turn.lack = String(error);
     }
   }
 
-  /** Whether all that there is was compared. */
+  /** Returns whether every copy that exists was compared. */
   #isWhole({ verdict, copies }: GroupScrub): boolean {
     if (verdict !== 'partial') return true;
     return !this.#o.archives && copies.length > 0 && copies.every(({ state }) => state === 'alike');
@@ -134,14 +151,14 @@ export class Scrubbing {
   get status(): ScrubStatus {
     const nowMs = this.#o.clock.nowMs();
     const all = [...this.#turns];
-    const secondsOf = ({ comparedMs, knownMs }: Turn): number =>
-      Math.floor((nowMs - (comparedMs ?? knownMs)) / 1_000);
+    const secondsOf = ({ comparedMs, firstSeenMs }: Turn): number =>
+      Math.floor((nowMs - (comparedMs ?? firstSeenMs)) / 1_000);
     return {
       compared: all.filter(([, { comparedMs }]) => comparedMs !== undefined).length,
       oldestSeconds: all.reduce((most, [, turn]) => Math.max(most, secondsOf(turn)), 0),
       lacking: all.filter(([, { lack }]) => lack !== undefined).length,
       findings: all.flatMap(([group, turn]) =>
-        turn.told.length > 0 ? [{ group, seconds: secondsOf(turn), told: turn.told }] : [],
+        turn.problems.length > 0 ? [{ group, seconds: secondsOf(turn), told: turn.problems }] : [],
       ),
     };
   }
