@@ -1,12 +1,16 @@
 /**
- * Takes transactions that write from the ledger to their items and back; spec:
- * specs/transaction/Transaction.tla. It keeps nothing, and may end at any time. What must hold: items are
- * told only what the ledger has decided; a commit is acknowledged once all of them have it; whatever is
- * thrown, other than `OutcomeUnknown`, had no effect.
+ * The two-phase commit coordinator for write transactions; spec: specs/transaction/Transaction.tla.
+ * It registers a transaction in the ledger, prepares its items, records the decision and releases
+ * the items. It is stateless and may crash at any time.
  *
- * There is no single-partition shortcut, because SDK tokens need the ledger anyway. Preparing in
- * parallel with registration could leave locks that recovery never finds. Two 1 KB puts write 5.8
- * KB per replica and leave 29 bytes per item.
+ * Invariants:
+ * - Items receive only decisions that the ledger has recorded.
+ * - A commit is acknowledged only after every item has applied it.
+ * - Any error other than `OutcomeUnknown` means that the transaction had no effect.
+ *
+ * There is no single-partition shortcut, because the SDKs' idempotency tokens need the ledger
+ * anyway. Preparing in parallel with registration could leave locks that recovery never finds. Two
+ * 1 KB puts write 5.8 KB per replica and leave 29 bytes per item.
  */
 import type { Decision } from '../../protocol/transaction.ts';
 import type { Clock } from '../../world/clock.ts';
@@ -24,15 +28,18 @@ export type WritePart = Part & Pick<StepOf<'prepare'>, 'change' | 'isCheck' | 't
 
 export interface WriteAsk {
   readonly parts: readonly WritePart[];
-  /** The client's token, and a text that is the same for the same request alone. */
+  /** The client's idempotency token, and a string that is equal only for identical requests. */
   readonly request: { readonly token: string; readonly content: string } | undefined;
-  /** How long ago the request came, at most. */
+  /** Returns an upper bound on the time since the request arrived. */
   readonly ageMs: () => number;
 }
 
 export type Outcome =
   | { readonly is: 'committed' | 'cancelled'; readonly votes: readonly Vote[] }
-  /** Its token is known: of the same request, which was done or still runs, or of another one. */
+  /**
+   * The token is already in use: by an identical request that has committed (`repeated`) or is in
+   * progress (`running`), or by a different request (`mismatch`).
+   */
   | { readonly is: 'repeated' | 'running' | 'mismatch' };
 
 export interface CoordinatorOptions {
@@ -40,29 +47,41 @@ export interface CoordinatorOptions {
   readonly ledger: Ledger;
   readonly stamps: Stamps;
   readonly clock: Clock;
-  /** Undefined: the table is gone. `isStale`: what was told last is not so any more. */
+  /**
+   * Looks up the table's version and indexes, or returns undefined if the table was deleted.
+   * `isStale` says that the previous result is out of date.
+   */
   readonly shapeOf: (part: Part, isStale: boolean) => Promise<Shape | undefined>;
-  /** The same, but throws where the table takes no new transactions. */
+  /** Like `shapeOf`, but throws if the table accepts no new transactions. */
   readonly shapeToPrepare: (part: Part, isStale: boolean) => Promise<Shape>;
 }
 
-/** A transaction whose stamp was too early, and nothing else, is begun so often. */
+/** The limit on attempts for a transaction that fails only because its timestamp was too old. */
 const triesMax = 8;
-/** No request begins later: its client may have sent it again, and the token of that one be forgotten. */
+/**
+ * An older request is not started: its client may have retried it, and the ledger may have
+ * forgotten the retry's token.
+ */
 const beginsMsMax = keptMs / 2;
-/** So often a table may change under one step. */
+/** The limit on attempts for one step while the table's definition keeps changing. */
 const shapesMax = 8;
 
-/** Once a commit was requested, no error may reach the client as one that had no effect. */
+/**
+ * Once a commit has been requested, no error may tell the client that the transaction had no
+ * effect.
+ */
 function unknown(cause: unknown): never {
   throw new OutcomeUnknown('a transaction may have committed', { cause });
 }
 
-/** What is left undone stands in the ledger, where a sweep finds it. */
+/** Ignores an error. The unfinished transaction stays in the ledger, where the sweeper finds it. */
 const leftToSweep = (): void => undefined;
 
 export class Coordinator {
-  /** Of the transactions here: those that committed, and tries that were too early. */
+  /**
+   * Counts this coordinator's transactions. `late` counts attempts that were retried because their
+   * timestamp was too old.
+   */
   readonly counts = { committed: 0, cancelled: 0, late: 0 };
   readonly #o: CoordinatorOptions;
 
@@ -77,7 +96,8 @@ export class Coordinator {
       const outcome = await this.#try(ask);
       if (outcome.is === 'committed') this.counts.committed += 1;
       if (outcome.is !== 'cancelled') return outcome;
-      // A slow one would be overtaken again and again.
+      // Retries take a timestamp in the future, or a slow transaction would be overtaken every
+      // time.
       const leadMs = (tries - 1) * (clock.nowMs() - beganMs);
       for (const vote of outcome.votes) if (vote.is === 'late') stamps.pass(vote.stamp, leadMs);
       const isAgain =
@@ -96,7 +116,7 @@ export class Coordinator {
     const begun = await this.#o.ledger.ask({ is: 'begin', ...own, digest, parts });
     if (begun.is === 'begun') this.#o.stamps.pass(begun.latest);
     if (begun.is === 'begun' || begun.entry?.stamp === own.stamp) {
-      // Only now, since the step may have been held up, too.
+      // The age is checked only now, because the `begin` step may have been delayed too.
       if (ask.ageMs() <= beginsMsMax) return this.#run(own, ask);
       await this.#cancel(own, parts).catch(leftToSweep);
       throw new Unavailable('a transaction timed out before it could start');
@@ -105,7 +125,9 @@ export class Coordinator {
     return this.#known(begun.entry, digest);
   }
 
-  /** What has become of the same request before; undefined: nothing. */
+  /**
+   * Returns the outcome of an earlier request with the same token, or undefined if there was none.
+   */
   async earlier({
     token,
     content,
@@ -160,13 +182,18 @@ export class Coordinator {
     ledger.ask({ is: 'finish', ...own }, { isIdle: true }).catch(leftToSweep);
   }
 
-  /** To its end: whoever is told may try again at once, under the same token. */
+  /**
+   * Waits until the cancellation is complete, because the client may retry immediately with the
+   * same token.
+   */
   async #cancel(own: Holder, parts: readonly Part[]): Promise<void> {
     const ruling = await this.#o.ledger.ask({ is: 'decide', ...own, isAgreed: false });
     if (ruling.is !== 'over') await this.#end(own, parts, ruling.is);
   }
 
-  /** Ends a transaction, whoever began it: one that is not decided yet is cancelled. */
+  /**
+   * Completes a transaction that any coordinator started. An undecided transaction is cancelled.
+   */
   async recover({ token, stamp, parts }: Holder & Pick<Listed, 'parts'>): Promise<void> {
     const ruling = await this.#o.ledger.ask({ is: 'recover', token, stamp });
     if (ruling.is !== 'over') await this.#end({ token, stamp }, parts, ruling.is);
@@ -177,7 +204,7 @@ export class Coordinator {
     await this.#o.ledger.ask({ is: 'finish', ...own });
   }
 
-  /** Of a table that is gone nothing is left to tell. */
+  /** Applies the decision to one item and unlocks it. Does nothing if the table was deleted. */
   async release({ stamp }: Holder, part: Part, decision: Decision): Promise<void> {
     for (let tries = 0; tries < shapesMax; tries += 1) {
       try {

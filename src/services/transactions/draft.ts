@@ -1,10 +1,14 @@
-/** An entry of the log while its leader decides it. What must hold: what is written is seen at once. */
+/**
+ * Collects the writes of a log entry while the leader is building it.
+ *
+ * Invariant: A read sees all earlier writes to the same draft.
+ */
 import type { KeyValue } from '../../protocol/replication/commandLog.ts';
 
 export type Look = (key: string) => string | null;
 
 export class Draft {
-  /** Of all that is read and written, in characters. */
+  /** The total size of the data read and written, in characters. */
   length = 0;
   readonly #look: Look;
   readonly #values = new Map<string, string | null>();

@@ -1,9 +1,12 @@
 /**
- * How a group keeps what transactions know of an item: its guard, under a key of its own. What must hold: a
- * guard has its item's place and the floor is a fence, so that a split takes both along.
+ * Encodes an item's guard, which holds its transaction timestamp and lock under a separate key.
  *
- * A guard is `STAMP`, or while it is locked `STAMP LOCK TOKEN STAGED`; the last is `=` for an item that is
- * only checked, `-` for none, or `+` and its text. Earlier versions have `=` for any item that stays as it is.
+ * A guard is `STAMP`, or `STAMP LOCK TOKEN STAGED` while the item is locked. `STAGED` is `=` for a
+ * condition check, `-` for a delete, or `+` followed by the new item. Earlier versions write `=`
+ * for any item that does not change. Items without a timestamp of their own share one, the floor.
+ *
+ * Invariant: A guard has the same key hash as its item, and the floor is stored like a fence, so a
+ * split carries both over to the new group.
  */
 import { write } from '../../protocol/transaction.ts';
 import type { Stamp, State } from '../../protocol/transaction.ts';
@@ -11,17 +14,17 @@ import type { KeyValue } from '../../protocol/replication/commandLog.ts';
 import { fenceOf, guardOf, hasPlace } from '../../storage/placement.ts';
 import type { Look } from './draft.ts';
 
-/** A transaction, by all that it takes to find it. */
+/** Identifies a transaction well enough to find it in the ledger. */
 export interface Holder {
-  /** The digest of a request token, under which the ledger lists it. */
+  /** The digest of the idempotency token, which is the transaction's key in the ledger. */
   readonly token: string;
   readonly stamp: Stamp;
 }
 
 export interface Guarded extends State {
-  /** Who has its lock. */
+  /** The transaction that holds the item's lock. */
   readonly holder: Holder | undefined;
-  /** Its lock is for a condition alone. */
+  /** Whether the lock is only for a condition check. */
   readonly isCheck?: boolean;
 }
 
@@ -45,7 +48,10 @@ export function guarded(key: string, look: Look): Guarded {
   return { value, floor, stamp, lock, holder: { stamp: own, token }, isCheck: kind === '=' };
 }
 
-/** The stamp of the transaction that has locked a stored guard; undefined: none has. */
+/**
+ * Returns the timestamp of the transaction that has locked a stored guard, or undefined if it is
+ * unlocked.
+ */
 export const lockIn = (text: string | null): Stamp | undefined => lockedForm.exec(text ?? '')?.[2];
 
 function guardText({ stamp, lock }: State, { token, isCheck }: Locking): string | null {
@@ -54,7 +60,10 @@ function guardText({ stamp, lock }: State, { token, isCheck }: Locking): string 
   return `${stamp} ${lock.stamp} ${token} ${isCheck === true ? '=' : changed}`;
 }
 
-/** All but the item itself. `locking`: of the transaction that has locked it now. */
+/**
+ * Returns the writes that update the guard and the floor, but not the item itself. `locking`
+ * describes the transaction that holds the lock afterwards.
+ */
 export function guardWrites(
   key: string,
   before: Guarded,
@@ -68,11 +77,17 @@ export function guardWrites(
   return writes;
 }
 
-/** For a write outside of transactions; undefined: none has left anything here, as with most items. */
+/**
+ * Reads an item's guard for a non-transactional write. Returns undefined if there is none, as for
+ * most items.
+ */
 export const guardedIfAny = (key: string, look: Look): Guarded | undefined =>
   hasPlace(key) && look(guardOf(key)) !== null ? guarded(key, look) : undefined;
 
-/** What such a write brings with it; undefined: the item is locked. */
+/**
+ * Returns the guard updates that accompany a non-transactional write, or undefined if the item is
+ * locked.
+ */
 export function singleWrites(
   key: string,
   item: Guarded,
@@ -82,7 +97,10 @@ export function singleWrites(
   return after && guardWrites(key, item, after);
 }
 
-/** In place of the item that a refused write has seen: no stored text of one reads like that. */
+/**
+ * Encodes the lock holder, which a rejected write returns in place of the item. No stored item
+ * starts with `!`.
+ */
 export const holderText = ({ stamp, token }: Holder): string => `! ${stamp} ${token}`;
 
 export function holderIn(seen: string | null | undefined): Holder | undefined {

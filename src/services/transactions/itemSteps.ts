@@ -1,7 +1,9 @@
 /**
- * What the leader of a group does with the steps for its items. What must hold: a prepare stages the whole
- * new item, so that a commit cannot fail; indexes see nothing before the commit, and follow the table as it
- * is then.
+ * Executes the transaction steps that concern items, on the leader of the items' group.
+ *
+ * Invariants:
+ * - A prepare stages the complete new item, so a commit cannot fail.
+ * - Indexes are updated only at commit, according to the table's definition at that time.
  *
  * Locks order transactions, and timestamps reject late prepares. Every release leaves its
  * timestamp, and absent items share one per group. Locks are items, so splits and backups carry
@@ -24,10 +26,10 @@ import { guarded, guardWrites } from './guards.ts';
 import type { Guarded } from './guards.ts';
 import type { Answers, ItemStep, StepOf, Vote } from './steps.ts';
 
-/** Where a step stands in its group's log. */
+/** The log entry in which a step is executed. */
 export interface StepPlace extends Omit<DecidedAt, 'fence'> {
   readonly draft: Draft;
-  /** Whether a later entry has written a key, or may have. */
+  /** Returns whether an entry after `position` has written `key`, or may have. */
   readonly isWrittenSince: (position: number, key: string) => boolean;
 }
 
@@ -40,7 +42,7 @@ function writeAll(draft: Draft, writes: readonly KeyValue[]): void {
   for (const { key, value } of writes) draft.set(key, value);
 }
 
-/** What a change would make of an item, were there no other transactions. */
+/** Evaluates a step's condition and update on the current item, ignoring other transactions. */
 function tried(
   step: StepOf<'prepare'>,
   seen: string | null,
@@ -67,7 +69,7 @@ function tried(
 
 function prepare(step: StepOf<'prepare'>, item: Guarded, { draft }: StepPlace): Answers['prepare'] {
   if (step.shape.version < Number(draft.get(fenceOf(step.key)))) return { is: 'stale' };
-  // It is taken apart for each step that names it.
+  // The item is parsed again for every step that refers to it, so its size counts each time.
   draft.length += item.value?.length ?? 0;
   const own = tried(step, item.value);
   const { state, vote } = transaction.prepare(item, step.stamp, own.staged);
@@ -84,7 +86,7 @@ function release(step: StepOf<'release'>, item: Guarded, at: StepPlace): Answers
   const isChanged = after.value !== item.value;
   const isWritten =
     step.decision === 'commit' && item.lock?.stamp === step.stamp && item.isCheck !== true;
-  // A write that changes nothing here must still win over earlier ones of other regions.
+  // Even a write that leaves the item unchanged must win over earlier writes in other regions.
   if (isWritten) {
     const fence = Number(draft.get(fenceOf(key)));
     if (shape.version < fence) return { is: 'stale' };

@@ -1,6 +1,8 @@
 /**
- * The ledger as coordinators see it: groups of its own, which are made for the first transaction of a region.
- * What must hold: a token belongs to the same group for good.
+ * The coordinators' client for the transaction ledger. The ledger has dedicated groups, which are
+ * created for a region's first transaction.
+ *
+ * Invariant: An idempotency token always maps to the same group.
  *
  * The ledger keeps its own time, so no wall clock can expire a token early. Steps of many
  * transactions share log entries, and completion records wait up to 100 ms to join one.
@@ -13,7 +15,10 @@ import { Unavailable } from '../requests/client.ts';
 import type { StepClient } from './stepClient.ts';
 import type { Answers, LedgerStep } from './steps.ts';
 
-/** Its groups; undefined: they are not made yet. `isNeeded`: they are to be. */
+/**
+ * Returns the ledger's groups, or undefined if they do not exist yet. If `isNeeded` is true, also
+ * requests their creation.
+ */
 export type FindLedger = (isNeeded: boolean) => Promise<readonly number[] | undefined>;
 
 const makingMs = 50;
@@ -35,7 +40,7 @@ export class Ledger {
     this.#clock = clock;
   }
 
-  /** None where there has never been a transaction. */
+  /** Returns an empty list if the region has never had a transaction. */
   async groups(): Promise<readonly number[]> {
     return this.#groups ?? (await this.#look(false)) ?? [];
   }

@@ -1,7 +1,9 @@
 /**
- * What the leader of a group of the ledger does with its steps. What must hold: the ledger's time never runs
- * faster than real time, whatever any wall clock says. Sweeps move it on by what they have waited since they
- * last saw it, and only if nobody else did.
+ * Executes the transaction steps that concern the ledger, on the leader of a ledger group.
+ *
+ * Invariant: The ledger's time never runs faster than real time, whatever any wall clock says. A
+ * sweeper advances it by the time elapsed since the sweeper last read it, and only if no other
+ * sweeper has advanced it meanwhile.
  */
 import * as transaction from '../../protocol/transaction.ts';
 import type { Decided } from '../../protocol/transaction.ts';
@@ -9,18 +11,24 @@ import { itemMark, tableIdLength } from '../../storage/placement.ts';
 import type { Draft } from './draft.ts';
 import type { Answers, LedgerStep, Listed, StepOf } from './steps.ts';
 
-/** By so much the ledger's time moves at once, and so may be behind. */
+/** The largest step by which the ledger's time advances, and therefore how far it may lag. */
 const advanceMsMax = 2_000;
-/** Of request tokens: AWS's ten minutes. */
+/** How long idempotency tokens are retained: ten minutes, as in DynamoDB, plus the possible lag. */
 export const keptMs = 600_000 + advanceMsMax;
 
 const prefixOf = (name: string): string => itemMark + name.padEnd(tableIdLength, '-');
-/** By their tokens, apart from the many that are done: sweeps read all of them. */
+/**
+ * Running transactions, keyed by token. Sweepers scan all of them, so they are stored apart from
+ * the many finished ones.
+ */
 export const runningPrefix = prefixOf('ledger-running');
 const donePrefix = prefixOf('ledger-done');
-/** The tokens of those that are done, oldest first. */
+/** An index of the tokens of finished transactions, oldest first. */
 export const agedPrefix = prefixOf('ledger-aged');
-/** All coordinators come by here, and set their clocks by one another's. */
+/**
+ * The latest timestamp seen. Every coordinator receives it from `begin`, which synchronizes their
+ * clocks.
+ */
 const latestKey = prefixOf('ledger-latest');
 const timeKey = prefixOf('ledger-time');
 
@@ -56,7 +64,7 @@ function rule(
     step.is === 'decide'
       ? transaction.decide(entry, step.stamp, step.isAgreed)
       : transaction.recover(entry, step.stamp);
-  // Of those that have ended only committed ones are listed.
+  // A finished transaction stays in the ledger only if it committed.
   if (decided === undefined) return { is: entry?.stamp === step.stamp ? 'commit' : 'over' };
   if (decided.state !== entry?.state)
     draft.set(runningPrefix + step.token, JSON.stringify({ ...entry, ...decided }));

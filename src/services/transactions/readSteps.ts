@@ -1,6 +1,11 @@
 /**
- * Steps as a node reads them, which trusts nobody. What must hold: each field of a step has its check. They
- * are plain functions, since a transaction has seven steps and a schema takes longer to read one than to take it.
+ * Parses and validates the transaction steps that a node receives, treating them as untrusted
+ * input.
+ *
+ * Invariant: Every field of a step has a validator.
+ *
+ * The validators are plain functions, because a transaction has seven steps and a schema library
+ * takes longer to validate a step than the node takes to execute it.
  */
 import { hasPlace } from '../../storage/placement.ts';
 import { copySchema } from '../global/copies.ts';
@@ -39,7 +44,10 @@ const decision: Check = (value) => value === 'commit' || value === 'cancel';
 const copy: Check = (value) => copySchema.safeParse(value).success;
 const sent: Check = (value) => versionSchema.safeParse(value).success;
 const toll = optional(record({ cost: count, share: count, isHeld: flag }));
-/** What is wrong with its indexing shows when that is used, and fails this step alone. */
+/**
+ * `indexing` is not validated here. A malformed one is detected when it is used, and fails only its
+ * own step.
+ */
 const shape = record({ version: count });
 const holder = { token: word, stamp: word };
 
@@ -63,7 +71,8 @@ const fieldsOf: { readonly [K in keyof Asks]: Readonly<Record<keyof Asks[K], Che
 };
 
 function stepCheck(fields: Readonly<Record<string, Check>>): Check {
-  // By these two a node tells whose step it is, and who pays: a kind that has none may bring none.
+  // A node routes a step by `key` and charges for it by `toll`, so a step whose kind lacks these
+  // fields must not carry them.
   const none: Check = (value) => value === undefined;
   return record({ key: none, toll: none, ...fields });
 }
@@ -72,7 +81,7 @@ const checks = new Map<unknown, Check>(
   Object.entries(fieldsOf).map(([kind, fields]) => [kind, stepCheck(fields)]),
 );
 
-/** Throws where it is no text of `stepsText`. */
+/** Parses the output of `stepsText`, and throws on anything else. */
 export function readSteps(given: string): readonly Step[] {
   const { steps } = JSON.parse(given) as { readonly steps?: unknown };
   if (!Array.isArray(steps) || steps.length > stepsMax)

@@ -1,6 +1,8 @@
 /**
- * A transaction that reads: in two rounds, without the ledger, and without a write. What must hold: the
- * second round begins when the first is over, so that all items were as they are told at that moment.
+ * Runs a read-only transaction in two rounds, without using the ledger or writing anything.
+ *
+ * Invariant: The second round starts only after the first has finished, so all returned values were
+ * current at the moment between the rounds.
  */
 import type { StepClient } from './stepClient.ts';
 import type { Answers, Seen, StepOf } from './steps.ts';
@@ -8,7 +10,10 @@ import type { Answers, Seen, StepOf } from './steps.ts';
 export type ReadAnswer = Exclude<Answers['read' | 'confirm'], { is: 'done' }>;
 type ReadPart = Omit<StepOf<'read'>, 'is'>;
 
-/** A log that was cut between the rounds cannot tell that nothing was written: that is no conflict yet. */
+/**
+ * If a log was truncated between the rounds, its leader cannot rule out a write. That is not a real
+ * conflict, so the read is retried.
+ */
 const triesMax = 3;
 
 export const isSeen = (answer: ReadAnswer): answer is Seen => answer.is === 'seen';
@@ -31,7 +36,7 @@ async function bothRounds(
   );
 }
 
-/** The items are of one moment where all of them are `seen`. */
+/** Reads the items. They form a consistent snapshot if every answer is `seen`. */
 export async function readTogether(
   steps: StepClient,
   parts: readonly ReadPart[],

@@ -1,7 +1,11 @@
 /**
- * What the leader of a group does for the other regions of a global table. These steps travel with those of
- * transactions. What must hold: a copy that wins is written as a client's write is, with its indexes and its
- * record in the stream; nothing is done for a version of the table that its group has left behind.
+ * Executes the steps that replicate a global table between regions, on the leader of an item's
+ * group. These steps are batched together with transaction steps.
+ *
+ * Invariants:
+ * - A remote version that wins is written like a client's write, with index updates and a stream
+ *   record.
+ * - A step for an outdated version of the table's definition has no effect.
  */
 import { indexWrites } from '../../item/indexes.ts';
 import type { Indexing, Replicating } from '../../item/indexes.ts';
@@ -50,7 +54,7 @@ function copy({ key, to }: StepOf<'copy'>, { replicas, look }: At): Decided {
   return { answer: { is: 'copy', copy: copyAt(key, replicas, look), isMarked } };
 }
 
-/** What has been accepted for this version, or an earlier one, is open no more. */
+/** Clears any accepted proposal for this version or an earlier one, since it is now decided. */
 function learnWrites(key: string, chosen: Copy, { replicas, look }: At): readonly KeyValue[] {
   const before = acceptorAt(key, replicas, look);
   return acceptorWrites(key, replicas, before, learn(before, voteFor(chosen)) ?? before);

@@ -1,6 +1,10 @@
 /**
- * The stamps of one coordinator. What must hold: none is given twice. Clocks need not agree for that; one
- * that is found to be behind is set ahead for good, since items refuse a stamp that is too early.
+ * Generates the transaction timestamps of one coordinator.
+ *
+ * Invariant: No timestamp is issued twice, even if clocks disagree.
+ *
+ * Items reject timestamps that are too old, so a coordinator that finds its clock behind adds a
+ * permanent offset.
  */
 import { stamp } from '../../protocol/transaction.ts';
 import type { Stamp } from '../../protocol/transaction.ts';
@@ -27,7 +31,9 @@ export class Stamps {
     return stamp(this.#lastUs, this.#name);
   }
 
-  /** Somebody has given this one: the next is later, by `leadMs` at least. */
+  /**
+   * Moves the clock forward so that the next timestamp is later than `other` by at least `leadMs`.
+   */
   pass(other: Stamp, leadMs = 0): void {
     const otherUs = parseInt(other, 10) + leadMs * 1_000 + 1;
     if (Number.isSafeInteger(otherUs))

@@ -1,8 +1,11 @@
 /**
- * Brings steps to the groups that have their keys, in rounds: while the groups work on some, the next ones
- * gather. The more transactions run, the more of them share an entry of a log, a frame and an fsync. What must
- * hold: "not my key" is never an answer, the step goes on to who has it; a `begin` that may have been taken is
- * not sent again.
+ * Sends transaction steps to the groups that own their keys. Steps are batched in rounds: while one
+ * round is in flight, the next accumulates. The more transactions run, the more of them share a log
+ * entry, a frame and an fsync.
+ *
+ * Invariants:
+ * - The caller never sees a `moved` answer, because the step is resent to the key's new owner.
+ * - A `begin` that may have been executed is never sent again.
  */
 import { Refused } from '../../item/refused.ts';
 import { readRange } from '../../storage/rangeText.ts';
@@ -14,22 +17,22 @@ import { changeBytesMax } from '../requests/texts.ts';
 import { stepsKey, stepsMax, stepsText } from './steps.ts';
 import type { Answer, Answers, ItemStep, Step } from './steps.ts';
 
-/** Of steps that travel together, in characters; a longer one goes alone. */
+/** The size limit of a batch, in characters. A larger step is sent alone. */
 const lengthMax = 1 << 19;
-/** Of one step: so many groups may send it on, or answers to it get lost. */
+/** The limit on attempts for one step, which covers redirects and lost answers. */
 const triesMax = 64;
 
-/** A group that takes longer holds up the others no more. */
+/** A round ends after this time, so that a slow group does not delay the others. */
 const roundMsMax = 20;
 
-/** So long a step that nobody waits for looks out for others to travel with. */
+/** How long a background step, for which no client is waiting, may wait to join a batch. */
 const idleMsMax = 100;
 
 interface Waiting {
   readonly text: string;
-  /** Nobody waits for it: it begins no entry of its own yet. */
+  /** Whether this is a background step, which does not yet trigger a batch by itself. */
   isIdle: boolean;
-  /** Undefined: it was taken, and its answer is lost. */
+  /** Receives undefined if the step was executed but its answer was lost. */
   readonly done: (answer: Answer | undefined) => void;
   readonly failed: (error: unknown) => void;
 }
@@ -53,7 +56,7 @@ export class StepClient {
   readonly #items: Items;
   readonly #clock: Clock;
   readonly #queues = new Map<number, Waiting[]>();
-  /** The groups that have not answered yet. */
+  /** The groups that have a batch in flight. */
   readonly #asked = new Set<number>();
   #isInRound = false;
   #hasIdle = false;
@@ -112,7 +115,10 @@ export class StepClient {
     );
   }
 
-  /** What follows from the answers of this turn goes along. */
+  /**
+   * Starts a round after the current turn of the event loop, so that steps triggered by the same
+   * answers join it.
+   */
   #sendSoon(): void {
     if (this.#isInRound || this.#due.length === 0) return;
     this.#isInRound = true;
@@ -137,10 +143,11 @@ export class StepClient {
     this.#asked.add(group);
     try {
       const left = await this.#send(group, batch);
-      // The time of idle ones may have run out while they were away.
+      // A background step's timer may have expired while the step was in flight.
       queue.unshift(...left.map((each) => ({ ...each, isIdle: false })));
     } catch (error) {
-      // Those behind have waited for the same group: none of them waits a second time.
+      // The queued steps have been waiting for the same group, so they fail too instead of waiting
+      // again.
       for (const { failed } of [...batch, ...queue.splice(0)]) failed(error);
     }
     this.#asked.delete(group);
@@ -148,7 +155,7 @@ export class StepClient {
     this.#sendSoon();
   }
 
-  /** Gives those that the entry had no room for. */
+  /** Sends a batch and returns the steps that did not fit into the log entry. */
   async #send(group: number, batch: readonly Waiting[]): Promise<readonly Waiting[]> {
     const change = stepsText(batch.map(({ text }) => text));
     const { seen } = await this.#items.change(stepsKey, change, group);

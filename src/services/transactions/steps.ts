@@ -1,7 +1,8 @@
 /**
- * What coordinators ask of the leaders of groups, and what they are answered. Steps of many transactions
- * travel together, and become one entry of the log. What must hold: a step is taken or refused by itself,
- * whatever becomes of those beside it.
+ * The requests, called steps, that coordinators send to group leaders, and their answers. Steps of
+ * many transactions are batched into one log entry.
+ *
+ * Invariant: Each step succeeds or fails independently of the others in its batch.
  */
 import type { Indexing } from '../../item/indexes.ts';
 import type { Decision, Entry, Stamp } from '../../protocol/transaction.ts';
@@ -12,16 +13,17 @@ import type { Holder } from './guards.ts';
 
 export const stepsMax = 256;
 
-/** An item of a transaction: the name of its table, and its key. */
+/** One item of a transaction, identified by its table's name and its key. */
 export interface Part {
   readonly table: string;
   readonly key: string;
 }
 
-/** Of a table, as far as a write of one item follows it. */
+/** The part of a table's definition that a write to one item depends on. */
 export interface Shape {
   readonly version: number;
-  readonly indexing?: Indexing | undefined;
+  readonly indexing?: Indexing |  /** The capacity charge for this step. */
+ undefined;
 }
 
 interface InTable {
@@ -31,27 +33,30 @@ interface InTable {
 
 interface Prepare extends Holder, InTable {
   readonly toll?: Toll | undefined;
-  /** A text of src/item/change.ts. */
+  /** The change, encoded by src/item/change.ts. */
   readonly change: string;
-  /** Its condition alone counts. */
+  /** Whether the step only checks a condition and writes nothing. */
   readonly isCheck: boolean;
+  /** Whether the vote should include the current item. */
   readonly tellsSeen: boolean;
 }
 
-/** What each kind of step brings. */
+/** The arguments of each kind of step. */
 export interface Asks {
   readonly prepare: Prepare;
   readonly release: InTable & { readonly stamp: Stamp; readonly decision: Decision };
   readonly read: { readonly key: string; readonly toll?: Toll | undefined };
   readonly confirm: { readonly key: string; readonly position: number };
   readonly begin: Holder & Pick<Listed, 'digest' | 'parts'>;
+  /** `isAgreed` says that every item voted yes. */
   readonly decide: Holder & { readonly isAgreed: boolean };
   readonly recover: Holder;
   readonly finish: Holder;
   readonly look: Pick<Holder, 'token'>;
   readonly forget: Pick<Holder, 'token'>;
   readonly advance: { readonly fromMs: number; readonly byMs: number };
-  // Of global tables: see replicaSteps.ts. `to` and `marks` name other replicas.
+  // The next four steps replicate global tables; see src/services/transactions/replicaSteps.ts.
+  // `to` and `marks` name the table's replicas in other regions.
   readonly copy: InTable & { readonly to: string };
   readonly merge: InTable & { readonly copy: Copy; readonly marks: readonly string[] };
   readonly unmark: InTable & { readonly to: string; readonly sent: Pick<Copy, 'time' | 'region'> };
@@ -59,7 +64,7 @@ export interface Asks {
     readonly ballot?: number | undefined;
     readonly proposal?: Copy | undefined;
   };
-  /** An entry that changes nothing, of any group: the archive will have its slot. */
+  /** A no-op that any group accepts. It occupies a slot, which the archive will later contain. */
   readonly mark: object;
 }
 
@@ -69,9 +74,12 @@ export type ItemStep = Extract<Step, { key: string }>;
 export type LedgerStep = Exclude<Step, ItemStep | StepOf<'mark'>>;
 
 export interface Listed extends Entry, Holder {
-  /** Of the request; undefined: its client gave no token, and nothing is kept once it has ended. */
+  /**
+   * The digest of the request. Undefined if the client sent no idempotency token, in which case the
+   * entry is deleted when the transaction finishes.
+   */
   readonly digest?: string | undefined;
-  /** None once it is done. */
+  /** Empty once the transaction is done. */
   readonly parts: readonly Part[];
 }
 
@@ -80,7 +88,7 @@ export interface Locked {
   readonly by: Holder;
 }
 
-/** The table has changed since the step was made. */
+/** The table's definition has changed since the step was built. */
 interface Stale {
   readonly is: 'stale';
 }
@@ -94,7 +102,10 @@ interface Done {
 }
 
 export type Vote =
-  /** `bytes`: of the item before or after, whichever is larger. */
+  /**
+   * `bytes` is the larger of the item's sizes before and after the change. `seen` is the current
+   * item.
+   */
   | { readonly is: 'yes'; readonly bytes: number; readonly seen?: string | null }
   | { readonly is: 'failed'; readonly bytes: number; readonly seen?: string | null }
   | { readonly is: 'invalid'; readonly why: string }
@@ -105,7 +116,7 @@ export type Vote =
 export interface Seen {
   readonly is: 'seen';
   readonly value: string | null;
-  /** Of the group's log. */
+  /** The position in the group's log at which the item was read. */
   readonly position: number;
 }
 
@@ -114,7 +125,7 @@ interface Found {
   readonly entry: Listed | null;
 }
 
-/** `over`: it has ended, and nothing tells any more how. */
+/** `over` means that the transaction has finished and its decision is no longer recorded. */
 interface Ruling {
   readonly is: Decision | 'over';
 }
@@ -124,7 +135,7 @@ export interface Answers {
   readonly release: Done | Stale;
   readonly read: Seen | Locked | Unpaid;
   readonly confirm: Done | Locked | { readonly is: 'written' };
-  /** `latest`: of all stamps that the ledger's group has seen. */
+  /** `latest` is the latest timestamp that the ledger group has seen. */
   readonly begin: { readonly is: 'begun'; readonly latest: Stamp } | Found;
   readonly decide: Ruling;
   readonly recover: Ruling;
@@ -141,19 +152,19 @@ export interface Answers {
 
 export type Answer =
   | Answers[Step['is']]
-  /** The entry is full: the step was not taken. */
+  /** The log entry is full, so the step was not executed and must be resent. */
   | { readonly is: 'again' }
-  /** Another group has its key; `range`: what this one says of itself. */
+  /** Another group owns the key. `range` encodes the key range of the group that answered. */
   | { readonly is: 'moved'; readonly range: string }
   | { readonly is: 'broken'; readonly why: string };
 
 /**
- * Steps are sent as a change of this key, which every group has and nothing stands under. A node that knows
- * no transactions takes that for a deletion, and so does no harm.
+ * Steps are sent as a change to this key, which every group owns and which never has a value. A
+ * node that predates transactions treats the change as a delete, which is harmless.
  */
 export const stepsKey = fenceOf(inTable('', 'steps'));
 
-/** `steps`: each as JSON. */
+/** Encodes a batch of steps, each of which is already JSON. */
 export const stepsText = (steps: readonly string[]): string => `{"steps":[${steps.join()}]}`;
 
 export const areSteps = (text: string): boolean => text.startsWith('{"steps"');

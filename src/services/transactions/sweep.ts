@@ -1,6 +1,9 @@
 /**
- * Ends the transactions whose coordinators have gone, and lets old request tokens go. What must hold: any
- * number of sweeps may run, beside coordinators that are only slow; what one cannot end holds up no other.
+ * Recovers transactions whose coordinators have died, and expires old idempotency tokens.
+ *
+ * Invariants:
+ * - Any number of sweepers may run concurrently, even alongside coordinators that are merely slow.
+ * - A transaction that cannot be recovered does not block the others.
  */
 import type { Clock } from '../../world/clock.ts';
 import { tableOfKey } from '../requests/keyLayout.ts';
@@ -12,12 +15,12 @@ import { agedKey, agedPrefix, keptMs, runningPrefix } from './ledgerSteps.ts';
 import type { StepClient } from './stepClient.ts';
 import type { Listed, Part } from './steps.ts';
 
-/** A transaction that has run for so long is taken for abandoned. */
+/** A transaction that has run for this long is considered abandoned. */
 const abandonedMs = 5_000;
 const atOnce = 1_000;
-/** Of each group of the ledger, so many are recovered at a time. */
+/** The limit on concurrent recoveries per ledger group. */
 const recoveriesMax = 500;
-/** Of locks that wait to be looked at. */
+/** The limit on locks waiting to be checked. */
 const suspectsMax = 100;
 const afterAll = '\u007f';
 
@@ -27,18 +30,18 @@ export interface SweepOptions {
   readonly ledger: Ledger;
   readonly coordinator: Coordinator;
   readonly clock: Clock;
-  /** The next pass tries it again. */
+  /** Called when a task fails. The next pass retries it. */
   readonly failed: (error: unknown) => void;
 }
 
 export class Sweep {
-  /** So many transactions it has ended. */
+  /** The number of transactions that this sweeper has recovered. */
   recovered = 0;
   readonly #o: SweepOptions;
   readonly #tasks = new Set<string>();
-  /** Of each group: its time, and when that was told by the clock here. */
+  /** For each group, its ledger time and the local time at which that was read. */
   readonly #times = new Map<number, { readonly fromMs: number; readonly toldMs: number }>();
-  /** Of each group: the stamps of those that wait for their turn to be recovered. */
+  /** For each group, the timestamps of the transactions waiting to be recovered. */
   readonly #queues = new Map<number, readonly string[]>();
   readonly #suspects = new Map<string, { readonly part: Part; readonly by: Holder }>();
 
@@ -46,12 +49,12 @@ export class Sweep {
     this.#o = o;
   }
 
-  /** A request was refused for this lock. */
+  /** Reports a lock that caused a request to be rejected, so that the next pass checks it. */
   suspect(part: Part, by: Holder): void {
     if (this.#suspects.size < suspectsMax) this.#suspects.set(part.key, { part, by });
   }
 
-  /** Begins what is due; to be called every second or so. */
+  /** Starts the tasks that are due. Call it about once a second. */
   async pass(): Promise<void> {
     for (const group of await this.#o.ledger.groups())
       this.#begin(`group ${group}`, () => this.#sweep(group));
@@ -60,14 +63,14 @@ export class Sweep {
     this.#suspects.clear();
   }
 
-  /** Ends all that have begun on the table with this id: those that are not decided yet are cancelled. */
+  /** Completes all running transactions on the table with this id. Undecided ones are cancelled. */
   async endAllOf(id: string): Promise<void> {
     const running = await this.running();
     const own = running.filter(({ parts }) => parts.some(({ key }) => tableOfKey(key) === id));
     await Promise.all(own.map((entry) => this.#o.coordinator.recover(entry)));
   }
 
-  /** All that have begun, and have not ended. */
+  /** Returns all transactions that have begun and not finished. */
   async running(): Promise<readonly Listed[]> {
     const groups = await this.#o.ledger.groups();
     return (await Promise.all(groups.map((group) => this.#running(group)))).flat();
@@ -84,7 +87,7 @@ export class Sweep {
   async #sweep(group: number): Promise<void> {
     const running = await this.#running(group);
     const aged = await this.#aged(group, agedPrefix + afterAll, 1);
-    // A ledger at rest writes nothing.
+    // An idle ledger causes no writes.
     if (running.length + aged.length === 0) return void this.#times.delete(group);
     const nowMs = await this.#advance(group);
     this.#recover(
@@ -94,7 +97,10 @@ export class Sweep {
     if (nowMs >= keptMs) this.#begin(`tokens ${group}`, () => this.#forget(group, nowMs - keptMs));
   }
 
-  /** In one queue, at whose end stand new ones and who has had a turn: those of a group that is away stay long. */
+  /**
+   * Recovers transactions round-robin: new ones and failed attempts join the end of the queue.
+   * Otherwise those that wait for an unavailable group would starve the rest.
+   */
   #recover(group: number, abandoned: readonly Listed[]): void {
     const queue = this.#queues.get(group) ?? [];
     const entries = new Map(abandoned.map((entry) => [entry.stamp, entry]));
@@ -150,14 +156,15 @@ export class Sweep {
   }
 
   /**
-   * A restore to a second takes each group as it was by its own clock, and may leave a lock whose transaction
-   * the ledger has not begun, or has ended. Anywhere else that lock is gone by now, and nothing changes.
+   * Releases an orphaned lock. A point-in-time restore cuts each group by its own clock, so it may
+   * leave a lock whose transaction the ledger has not begun or has already finished. In any other
+   * case such a lock is gone by now, and the release has no effect.
    */
   async #unlock(part: Part, by: Holder): Promise<void> {
     const { entry } = await this.#o.ledger.ask({ is: 'look', token: by.token });
     if (entry?.stamp !== by.stamp) await this.#o.coordinator.release(by, part, 'cancel');
     else if (entry.state === 'done') await this.#o.coordinator.release(by, part, 'commit');
-    // Somebody wants its item: it does not wait for its turn.
+    // A client is waiting for the item, so the transaction skips the queue.
     else if ([...this.#queues.values()].some((queue) => queue.includes(by.stamp)))
       this.#begin(entry.stamp, () => this.#end(entry));
   }
