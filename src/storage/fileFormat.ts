@@ -1,16 +1,17 @@
 /**
- * How every file of the storage begins: what kind of file it is and in which format it was written,
- * with a checksum of its own. What must hold, in all formats to come: these 16 bytes keep their
- * meaning, so that a file of a newer program is told from a damaged one, and is refused untouched.
+ * The 16-byte prefix of every storage file, which identifies the file's kind and format version.
  *
- * Offset 0 magic (8), 8 format (4), 12 checksum of the 12 bytes before (4)
+ * Layout, with sizes in bytes: the magic (8), the format (4), and a checksum of both (4).
+ *
+ * Invariant: The prefix keeps its meaning in all future formats, so that a file from a newer
+ * version can be distinguished from a damaged one, and is rejected without being modified.
  */
 import { crc32 } from 'node:zlib';
 
 export const prefixBytes = 16;
 const sumAt = 12;
 
-/** A file of a newer program: nothing of it is touched. */
+/** A file was written by a newer version. It is left unmodified. */
 export class NewerFormat extends Error {
   override readonly name = 'NewerFormat';
 
@@ -22,7 +23,7 @@ export class NewerFormat extends Error {
   }
 }
 
-/** The kind of a file: eight letters, and the newest format that this program knows of it. */
+/** A kind of file: its eight-character magic, and the newest format that this version supports. */
 export interface FileKind {
   readonly magic: string;
   readonly format: number;
@@ -35,7 +36,10 @@ export function writePrefix(target: Buffer, { magic, format }: FileKind): void {
   target.writeUInt32LE(crc32(target.subarray(0, sumAt)), sumAt);
 }
 
-/** Whether the bytes begin a file of that kind; throws NewerFormat, naming `file`. */
+/**
+ * Returns whether `source` starts with a valid prefix of this kind. Throws `NewerFormat`, which
+ * names `file`.
+ */
 export function hasPrefix(source: Buffer, { magic, format }: FileKind, file: string): boolean {
   if (source.length < prefixBytes) return false;
   if (crc32(source.subarray(0, sumAt)) !== source.readUInt32LE(sumAt)) return false;
@@ -47,13 +51,15 @@ export function hasPrefix(source: Buffer, { magic, format }: FileKind, file: str
 
 const half = 2 ** 32;
 
-/** A whole number up to 2^53 - 1, little endian in 8 bytes. */
+/** Writes an integer of up to 2^53 - 1 as 8 little-endian bytes. */
 export function writeCount(target: Buffer, value: number, offset: number): void {
   target.writeUInt32LE(value % half, offset);
   target.writeUInt32LE(Math.floor(value / half), offset + 4);
 }
 
-/** What `writeCount` wrote; what cannot be one is larger than any safe integer. */
+/**
+ * Reads what `writeCount` wrote. Out-of-range bytes yield a value above the largest safe integer.
+ */
 export function readCount(source: Buffer, offset: number): number {
   return source.readUInt32LE(offset + 4) * half + source.readUInt32LE(offset);
 }

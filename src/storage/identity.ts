@@ -1,11 +1,14 @@
 /**
- * Whose data lie in a node's folder, and of which history: of all regions that ever had this name,
- * the one that they belong to. It is read before anything else there is opened, so that a config
- * that does not fit the data is refused untouched. What must hold: it is kept twice, and one copy
- * is whole at any time; a folder of the time before there was an identity has none.
+ * The identity file of a node's data folder, which names the node, its region and the region's
+ * history id. The history id distinguishes regions that have had the same name. The file is read
+ * before anything else in the folder is opened, so that a config that does not match the data is
+ * rejected before anything is modified.
  *
- * Of each copy: offset 0 the prefix of fileFormat.ts (16), 16 checksum of what follows (4), 20 the
- * fields as JSON. Fields may be added.
+ * Invariant: The file is stored twice, and at least one copy is intact at all times. A folder that
+ * predates identity files has none.
+ *
+ * Each copy consists of the prefix of fileFormat.ts (16 bytes), a checksum of the rest (4 bytes),
+ * and the fields as JSON. Later versions may add fields.
  */
 import type { Kept } from '../protocol/deployment.ts';
 import type { Disk } from '../world/disk.ts';
@@ -14,43 +17,55 @@ import type { FileKind } from './fileFormat.ts';
 import { openJson, sealJson } from './sealedJson.ts';
 import { readWhole, replaceFile } from './wholeFile.ts';
 
-/** The first is written first. */
+/** The copies are written in this order. */
 export const identityNames = ['identity-a', 'identity-b'] as const;
 /**
- * A later format is written only where it has to keep earlier programs out. 2: the log has groups that they
- * would drop. 3: more is pinned than any of them reads.
+ * A newer format is written only when earlier versions must be locked out. Format 2 means that the
+ * log has groups that they would drop. Format 3 means that the pinned region format is newer than
+ * any of them reads.
  */
 export const identityKind: FileKind = { magic: 'triadidn', format: 3 };
-/** The newest format of the region's that programs have which know no pins. */
+/** The newest region format that versions without format pinning support. */
 export const unpinnedFormatMax = 5;
 
 export interface Identity {
   readonly region: string;
   readonly node: string;
-  /** See `newHistory`; '' as long as this node was not told. */
+  /** The history id from `newHistory`, or '' until this node has learned it. */
   readonly history: string;
-  /** The members that each group began with, in the order of the groups' numbers. */
+  /** The initial members of each group, in order of group number. */
   readonly groups: readonly string[];
-  /** How the group of a key is found. */
+  /** The name of the scheme that maps keys to groups. */
   readonly placement: string;
-  /** No lease that this node ever granted lasts longer. */
+  /** An upper bound on the duration of every lease that this node has ever granted. */
   readonly grantMs: number;
-  /** How often a node has started on these data: the others keep it, too; see otherLogs.ts. */
+  /**
+   * The number of times a node has started on this data. Its peers record the count too; see
+   * src/services/node/disk/otherLogs.ts.
+   */
   readonly starts?: number;
-  /** The folder's own name: whatever is put in its place is another disk, and so is one that has forgotten groups. Earlier ones have none. */
+  /**
+   * A random id for this folder. A replacement folder gets a new id, and so does one that has lost
+   * track of groups. Folders from earlier versions have none.
+   */
   readonly disk?: string;
-  /** It has borne a group that the config does not name. */
+  /** Whether the folder has ever hosted a group that the config does not list. */
   readonly bears?: boolean;
-  /** It has lost durable records of which nothing tells whose they were. */
+  /** Whether the folder has lost durable log records whose group cannot be determined. */
   readonly hasForgotten?: boolean;
   readonly formats?: KeptFormats;
 }
 
-/** See src/protocol/deployment.ts. */
+/** The persisted state of format upgrades. See src/protocol/deployment.ts. */
 export interface KeptFormats extends Kept {
-  /** The one that has started here last, of those that know pins. */
+  /**
+   * The last program with format pinning that started on this folder. `reads` is its newest format.
+   */
   readonly program?: { readonly version: string; readonly reads: number };
-  /** `starts` as of then: earlier programs count on, and leave this as it is. */
+  /**
+   * The start count when that program started. Earlier versions increment the identity's own count,
+   * but not this one.
+   */
   readonly starts?: number;
 }
 
@@ -58,13 +73,15 @@ const historyBytes = 12;
 
 const diskBytes = 6;
 
-/** A name for a folder that has none: as letters and digits, since replicas are called by it. */
+/** Generates an id for a folder. It is alphanumeric, because it becomes part of replica names. */
 export const newDisk = (): string => randomBytes(diskBytes).toString('hex');
 
-/** A name that no region had before: for one that begins, or that goes on from another's backup. */
+/**
+ * Generates a unique history id, for a new region or one that is restored from another's backup.
+ */
 export const newHistory = (): string => randomBytes(historyBytes).toString('hex');
 
-/** Undefined where there is none that is whole. Nothing is touched. */
+/** Returns undefined if no copy is intact. Modifies nothing. */
 export async function readIdentity(disk: Disk): Promise<Identity | undefined> {
   let identity: Identity | undefined;
   for (const name of identityNames) {
@@ -75,7 +92,7 @@ export async function readIdentity(disk: Disk): Promise<Identity | undefined> {
   return identity;
 }
 
-/** Durable afterwards. One at a time writes. */
+/** Writes both copies durably. Calls must not overlap. */
 export async function writeIdentity(disk: Disk, identity: Identity): Promise<void> {
   const unpinned = identity.bears === true ? 2 : 1;
   const isPinned = (identity.formats?.pinned ?? 0) > unpinnedFormatMax;

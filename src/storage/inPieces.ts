@@ -1,18 +1,19 @@
 /**
- * Work on megabytes that is done piece by piece, so that a process may do other things between two of
- * them. A generator tells how many bytes each piece had, and returns the result. What must hold: the
- * result is the same whoever takes the pieces, at once or in turns.
+ * Splits CPU work on large buffers into chunks, so that the process can do other work in between. A
+ * task is a generator that yields the size of each chunk in bytes and returns the result.
+ *
+ * Invariant: The result is the same whether the task runs synchronously or yields between chunks.
  */
 
 export type Pieces<T> = Generator<number, T, void>;
 
-/** Resolves when the next piece may be taken, after one of so many bytes. */
+/** Called after a chunk of `bytes` bytes. Resolves when the next chunk may run. */
 export type Turn = (bytes: number) => Promise<void>;
 
-/** What a piece has about: some hundred microseconds of copying and summing. */
+/** The approximate size of a chunk, which takes a few hundred microseconds to copy and hash. */
 export const pieceBytes = 64 << 10;
 
-/** For who has nothing else to do. */
+/** Runs a task to completion without yielding. */
 export function atOnce<T>(pieces: Pieces<T>): T {
   let next = pieces.next();
   while (next.done !== true) next = pieces.next();
@@ -28,7 +29,7 @@ export async function inTurns<T>(pieces: Pieces<T>, turn: Turn): Promise<T> {
   return next.value;
 }
 
-/** Whether two are the same, byte for byte. */
+/** Compares two buffers byte for byte. */
 export function* comparing(one: Buffer, other: Buffer): Pieces<boolean> {
   if (one.length !== other.length) return false;
   for (let at = 0; at < one.length; at += pieceBytes) {

@@ -1,48 +1,54 @@
 /**
- * Where a key stands. What must hold: clients and nodes agree on it, and it never changes for data
- * that are there: the number of groups and the name of the way stand in each node's folder.
+ * The layout of keys, and the mapping from keys to groups. An item's key consists of a marker byte,
+ * its table's id, the hash of its partition key (the key hash), and the rest of its primary key.
+ *
+ * Invariant: Clients and nodes agree on the mapping, and it never changes for existing data. Each
+ * node's folder records the number of groups and the name of the scheme.
  */
 import { hash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 
-/** The name of the way: it stands in files. */
+/** The name of the placement scheme, which is stored on disk. */
 export const placement = 'crc32';
 
-/** The number of the group that holds a key. */
+/** Returns the number of the group that holds a key. */
 export const groupOf = (key: string, groups: number): number => 1 + (crc32(key) % groups);
 
-/** The groups that are made while the region runs have greater numbers, and no config has so many. */
+/** Groups created at runtime have numbers above this one, and no config has this many groups. */
 export const placedAfter = 1_000_000;
 
-/** Before the keys of items of tables, so that those of clients with keys of their own are others. */
+/**
+ * The first character of the keys of table items. It keeps them apart from the raw keys of other
+ * clients.
+ */
 export const itemMark = '\u0000';
 export const tableIdLength = 16;
 export const placeLength = 22;
-/** All that tells where an item stands: its table, and the place of its partition key. */
+/** The length of the part of a key that determines the item's group: its table id and key hash. */
 const prefixLength = itemMark.length + tableIdLength + placeLength;
 
-/** What the keys of the items with one partition key begin with. `table`: its id. */
+/** Returns the prefix that all items with one partition key share. `table` is the table's id. */
 export function partitionPrefix(table: string, partition: string): string {
   const place = hash('sha256', partition, 'base64url').slice(0, placeLength);
   return `${itemMark}${table}${place}`;
 }
 
-/** What the keys of all items begin with that have an item's partition key. */
+/** Returns the prefix that a key shares with all items that have the same partition key. */
 export const partitionOfKey = (key: string): string => key.slice(0, prefixLength);
 
-/** A key's place, as one of another table or index: `table` is its id. */
+/** Returns the same key in another table or index, whose id is `table`. */
 export const inTable = (key: string, table: string): string =>
   itemMark + table + key.slice(itemMark.length + tableIdLength);
 
-/** The id of the table or index that a key is of. */
+/** Returns the id of the table or index that a key belongs to. */
 export const tableOfKey = (key: string): string =>
   key.slice(itemMark.length, itemMark.length + tableIdLength);
 
 const fences = `${itemMark}${'fences'.padEnd(tableIdLength, '-')}`;
 
 /**
- * Where each group keeps the fence of a table or index, given any key of it: the version since which
- * writes are taken. These keys stand in every group.
+ * Returns the key of a table's or index's fence, given any of its keys. A fence is the oldest
+ * version of the table's definition for which a group accepts writes. Every group has its own copy.
  */
 export const fenceOf = (key: string): string => fences + tableOfKey(key);
 
@@ -50,28 +56,34 @@ export const fencesRange = { from: fences, until: `${fences}\u007f` };
 
 export const isFence = (key: string): boolean => key.startsWith(fences);
 
-/** Where each group of a table keeps which places it has: see src/protocol/split.ts. */
+/**
+ * The key under which each group of a table stores its range of key hashes. See
+ * src/protocol/split.ts.
+ */
 export const rangeKey = itemMark + 'range'.padEnd(tableIdLength, '-');
 
-/** What the keys of a group's queued index updates begin with. No table has this id. */
+/** The key prefix of a group's queued index updates. No table has this id. */
 export const indexMarksPrefix = itemMark + 'marks'.padEnd(tableIdLength, '-');
 
 const idLength = itemMark.length + tableIdLength;
 
-/** What the keys of all items of one table or index begin with, and nothing else does. */
+/** Returns the prefix that is unique to the keys of one table or index. */
 export const tablePrefixOf = (key: string): string => key.slice(0, idLength);
 
 /**
- * Whether a key goes by a place, as those of items and of entries of indexes do: ids of tables are made of
- * digits and letters, and all others are filled up to their length.
+ * Returns whether a key contains a key hash, as those of items and index entries do. Real table ids
+ * are alphanumeric, whereas reserved ids are padded with `-`.
  */
 export const hasPlace = (key: string): boolean =>
   key.length >= idLength && key.startsWith(itemMark) && key[idLength - 1] !== '-';
 
-/** The place of such a key, or as much of it as there is. */
+/** Returns the key hash of such a key, or as much of it as the key contains. */
 export const placeOfKey = (key: string): string => key.slice(idLength, prefixLength);
 
-/** What the places of all keys from one to the other begin with; undefined: nothing. */
+/**
+ * Returns the prefix that the key hashes of all keys between `from` and `until` share, or undefined
+ * if there is none.
+ */
 export function commonPlace(from: string, until: string): string | undefined {
   let length = 0;
   while (length < prefixLength && length < from.length && from[length] === until[length])
@@ -79,13 +91,16 @@ export function commonPlace(from: string, until: string): string | undefined {
   return length > idLength && hasPlace(from) ? from.slice(idLength, length) : undefined;
 }
 
-/** Whether its place begins so, of whatever table or index it is. */
+/** Returns whether a key's hash starts with this prefix, in any table or index. */
 export const isAtPlace = (key: string, place: string): boolean => key.startsWith(place, idLength);
 
-/** Ids of tables are hexadecimal: none begins with one of these. */
+/** Table ids are hexadecimal, so none starts with one of these letters. */
 const guardLetters = 'GHIJKLMNOPQRSTUV';
 
-/** Where transactions keep what they know of an item: at its place, as if in another table. */
+/**
+ * Returns the key of an item's guard, which holds its transaction timestamp and lock. It has the
+ * item's key hash, but a different table id.
+ */
 export function guardOf(key: string): string {
   const letter = guardLetters[parseInt(key.charAt(itemMark.length), 16)] ?? 'W';
   return itemMark + letter + key.slice(itemMark.length + 1);
@@ -94,22 +109,28 @@ export function guardOf(key: string): string {
 export const isGuard = (key: string): boolean =>
   hasPlace(key) && `${guardLetters}W`.includes(key.charAt(itemMark.length));
 
-/** A part of a table that has groups of its own: the places from `from` on, up to the next part's. */
+/**
+ * A partition of a table with dedicated groups. It owns the key hashes from `from` up to the next
+ * partition's `from`.
+ */
 export interface Part {
   readonly from: string;
   readonly group: number;
 }
 
-/** In their order as keys. */
+/** The alphabet of key hashes, in sort order. */
 export const placeLetters = '-0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ_abcdefghijklmnopqrstuvwxyz';
 
-/** So many letters tell where a part begins. */
+/** The number of characters in the boundary of an initial partition. */
 const partLetters = 2;
 export const partsMax = 1_024;
 
 const shareLetters = 4;
 
-/** Before it stand `share` of `shares` parts of all places: they are spread evenly. */
+/**
+ * Returns the key hash that has the fraction `share / shares` of the hash space before it. Key
+ * hashes are uniformly distributed.
+ */
 export function placeAfter(share: number, shares: number): string {
   let at = Math.floor((share * placeLetters.length ** shareLetters) / shares);
   let place = '';
@@ -120,10 +141,16 @@ export function placeAfter(share: number, shares: number): string {
   return place;
 }
 
-/** More letters tell no places apart that anything stands at: each is as likely as any other. */
+/**
+ * The precision of a midpoint. Key hashes are uniformly distributed, so more characters would
+ * separate no further items.
+ */
 const middleLetters = 8;
 
-/** A place with as many before it as after, of those from `from` on and before `until`. */
+/**
+ * Returns the key hash halfway between `from` (inclusive) and `until` (exclusive), or undefined if
+ * they are too close.
+ */
 export function middlePlace(from: string, until: string | null): string | undefined {
   const base = BigInt(placeLetters.length);
   const numberOf = (place: string): bigint =>
@@ -142,7 +169,7 @@ export function middlePlace(from: string, until: string | null): string | undefi
   return short > from && (until === null || short < until) ? short : undefined;
 }
 
-/** Where so many parts begin that are alike: places are spread evenly. */
+/** Returns the first key hashes of `count` equally sized partitions. */
 export function evenParts(count: number): readonly string[] {
   const all = placeLetters.length ** partLetters;
   return Array.from({ length: count }, (_, i) => {
@@ -154,11 +181,17 @@ export function evenParts(count: number): readonly string[] {
 
 const groupMark = '#';
 
-/** A key in a group that was made while the region ran: no table has such an id. */
+/**
+ * Builds a key that is routed to a specific group that was created at runtime. No table has such an
+ * id.
+ */
 export const keyInGroup = (group: number, name: string): string =>
   partitionPrefix(`${groupMark}${group}`.padEnd(tableIdLength, '-'), name);
 
-/** The number of the group that holds an item: all with its partition key stand there, in order. */
+/**
+ * Returns the number of the group that holds an item. All items with the same partition key are
+ * stored there, in order.
+ */
 export const itemGroupOf = (key: string, groups: number): number =>
   key[itemMark.length] === groupMark
     ? parseInt(tableOfKey(key).slice(groupMark.length), 10)

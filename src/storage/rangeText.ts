@@ -1,6 +1,7 @@
 /**
- * What a group says of itself (src/protocol/split.ts) as the text of an item. What must hold: earlier
- * versions read what later ones write, so a name never changes its meaning.
+ * Serializes a group's key range (see src/protocol/split.ts), which is stored as an item.
+ *
+ * Invariant: Earlier versions read what later ones write, so a field never changes its meaning.
  */
 import type { Range } from '../protocol/split.ts';
 

@@ -1,18 +1,22 @@
 /**
- * The next one is read while its reader works on the one before: one computes while the other waits for a disk.
- * What must hold: nothing is under way any more once the reader has left, so that it may remove what was made.
+ * Prefetches the next value of a generator while the consumer processes the current one, so that
+ * computation overlaps with I/O.
+ *
+ * Invariant: No read is in flight once the consumer has left the loop, so it can safely delete the
+ * underlying files.
  */
 export async function* readAhead<T>(all: AsyncGenerator<T>): AsyncGenerator<T> {
   try {
     for (let read = await all.next(); read.done !== true;) {
       const next = all.next();
-      // Told in its turn, or to nobody where the reader leaves before.
+      // A failure is thrown when the value is awaited, or ignored if the consumer stops before
+      // that.
       next.catch(() => undefined);
       yield read.value;
       read = await next;
     }
   } finally {
-    // A generator takes this up after what it was asked before.
+    // A generator queues this call behind the pending `next`, so this also waits for the prefetch.
     await all.return(undefined);
   }
 }

@@ -1,11 +1,14 @@
-/** Small JSON files: the prefix of fileFormat.ts (16 bytes), a checksum of the rest (4), and the JSON. */
+/**
+ * Small checksummed JSON files, which consist of the prefix of fileFormat.ts (16 bytes), a checksum
+ * of the rest (4 bytes), and the JSON.
+ */
 import { crc32 } from 'node:zlib';
 import { hasPrefix, prefixBytes, writePrefix } from './fileFormat.ts';
 import type { FileKind } from './fileFormat.ts';
 
 const jsonAt = prefixBytes + 4;
 
-/** A value as a small file of its kind. */
+/** Encodes a value as a checksummed file of the given kind. */
 export function sealJson(kind: FileKind, value: object): Buffer {
   const bytes = Buffer.concat([Buffer.alloc(jsonAt), Buffer.from(JSON.stringify(value))]);
   writePrefix(bytes, kind);
@@ -13,7 +16,10 @@ export function sealJson(kind: FileKind, value: object): Buffer {
   return bytes;
 }
 
-/** What `sealJson` was given; undefined where the bytes are damaged, throws NewerFormat. */
+/**
+ * Decodes the output of `sealJson`. Returns undefined if the bytes are damaged. Throws
+ * `NewerFormat`.
+ */
 export function openJson(kind: FileKind, bytes: Buffer, name: string): unknown {
   if (!hasPrefix(bytes, kind, name) || bytes.length < jsonAt) return undefined;
   if (crc32(bytes.subarray(jsonAt)) !== bytes.readUInt32LE(prefixBytes)) return undefined;

@@ -1,14 +1,15 @@
 /**
- * Small files that are replaced whole: written under another name, synced, renamed. What must hold:
- * whoever opens the file sees the old bytes or the new ones, never a part of either. The caller
- * syncs the folder.
+ * Reads, writes and atomically replaces whole files. A replacement is written under a temporary
+ * name, synced and renamed. The caller syncs the folder.
+ *
+ * Invariant: A reader sees either the old contents or the new ones, never a partial file.
  */
 import type { Disk, DiskFile } from '../world/disk.ts';
 
-/** Files with this ending were not finished. */
+/** The suffix of temporary files. */
 export const unfinished = '.new';
 
-/** Writes all the bytes: a write may be short. */
+/** Writes all the bytes, continuing after short writes. */
 export async function writeFully(
   file: DiskFile,
   bytes: Uint8Array,
@@ -22,10 +23,10 @@ export async function writeFully(
   }
 }
 
-/** What is synced at once: others who wait for the same disk wait for no more. */
+/** A file is synced in steps of this size, which bounds the delay for other users of the disk. */
 const syncedBytes = 1 << 20;
 
-/** Makes a file of these bytes and syncs it; where that fails there is none. */
+/** Creates a file with these bytes and syncs it. On failure, the file is removed. */
 export async function writeWhole(disk: Disk, name: string, bytes: Uint8Array): Promise<void> {
   const file = await disk.open(name, 'create');
   let complete = false;
@@ -37,21 +38,21 @@ export async function writeWhole(disk: Disk, name: string, bytes: Uint8Array): P
     complete = true;
   } finally {
     await file.close();
-    // A full disk must not keep what it could not take.
+    // Do not leave a partial file on a full disk.
     if (!complete) await disk.remove(name);
   }
 }
 
-/** One process at a time replaces a file. */
+/** Replaces a file atomically. Only one process at a time may replace a given file. */
 export async function replaceFile(disk: Disk, name: string, bytes: Uint8Array): Promise<void> {
   const other = name + unfinished;
-  // What a crash left over is in the way.
+  // A crash may have left the temporary file behind.
   if ((await disk.list()).includes(other)) await disk.remove(other);
   await writeWhole(disk, other, bytes);
   await disk.rename(other, name);
 }
 
-/** The bytes of a file; undefined where there is none. */
+/** Returns the contents of a file, or undefined if it does not exist. */
 export async function readWhole(disk: Disk, name: string): Promise<Buffer | undefined> {
   const file = await disk.open(name, 'existing').catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return undefined;
@@ -66,7 +67,10 @@ export async function readWhole(disk: Disk, name: string): Promise<Buffer | unde
   }
 }
 
-/** Some bytes of a file, past the cache where the disk has one; fewer where the file ends before. */
+/**
+ * Reads part of a file, bypassing the cache if the disk has one. Returns fewer bytes if the file
+ * ends early.
+ */
 export async function readPart(
   disk: Disk,
   name: string,

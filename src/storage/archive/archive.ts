@@ -1,9 +1,14 @@
 /**
- * The archive of the groups' logs in an object store; src/protocol/wal.ts decides what may be listed.
- * What must hold: a segment is listed only after it was read back as it was made, and the list has no
- * holes; what is read from the archive is what was chosen, or the reading fails. One replica of a
- * group archives at a time; should two have done so, nothing is lost: segments may overlap, since
- * both hold what was chosen, and what the manifest leaves out is found by its name.
+ * Archives the groups' logs in an object store. src/protocol/wal.ts decides when a segment may be
+ * listed in the manifest.
+ *
+ * Invariants:
+ * - A segment is listed only after it has been read back intact, and the list has no holes.
+ * - A read returns exactly the entries that were chosen, or fails.
+ *
+ * Normally one replica of a group archives at a time, but nothing is lost if two do. Their segments
+ * may overlap, since both contain chosen entries, and a segment that the manifest omits is found by
+ * its name.
  */
 import { init, list as listing } from '../../protocol/wal.ts';
 import { decodeOwner, encodeOwner, ownerName } from './archiveOwner.ts';
@@ -35,34 +40,37 @@ import { contiguous, firstOf, lastOf, withMarks } from './listedRanges.ts';
 export { ArchiveDamaged };
 
 export interface Finding {
-  /** `snapshot`: the one of slot `last`. */
+  /** For `snapshot`, the damaged snapshot is the one at slot `last`. */
   readonly kind: 'hole' | 'missing' | 'damaged' | 'manifest' | 'snapshot';
   readonly first: number;
   readonly last: number;
 }
 
-/** For who has nothing else to do. */
+/** The default, for callers that have no other work to yield to. */
 const noTurn: Turn = () => Promise.resolve();
 
 const removedAtOnce = 1_000;
 
 export interface ArchivedPart {
   readonly entries: readonly ArchivedEntry[];
-  /** None where nobody knows. */
+  /** Empty if the times are unknown. */
   readonly marks: readonly Mark[];
 }
 
 export interface KeepFrom {
-  /** What was chosen before is listed no more, as far as a snapshot stands for it. */
+  /**
+   * Segments chosen before this time are removed from the manifest, provided that a snapshot covers
+   * them.
+   */
   readonly keepFromMs?: number;
-  /** Asked only where something is to leave by that time: then this one counts. */
+  /** Returns the authoritative cutoff. It is called only if `keepFromMs` would remove something. */
   readonly agreedFromMs?: () => Promise<number>;
 }
 
 interface Adding extends KeepFrom {
-  /** Between two pieces of the work on the entries' bytes others have their turn. */
+  /** Yields to other work between chunks of encoding and verification. */
   readonly turn?: Turn;
-  /** When the entries, and maybe some before them, were known to be chosen. */
+  /** The times at which the entries, and possibly earlier ones, were known to be chosen. */
   readonly marks?: readonly Mark[];
 }
 
@@ -73,7 +81,7 @@ export class Archive {
     this.#store = store;
   }
 
-  /** Whose it is; undefined: it does not say. */
+  /** Returns the region that owns the archive, or undefined if there is no owner record. */
   async owner(): Promise<ArchiveOwner | undefined> {
     const bytes = await this.#store.get(ownerName);
     const owner = bytes && decodeOwner(bytes);
@@ -84,27 +92,34 @@ export class Archive {
     );
   }
 
-  /** Only for a caller that found it without an owner, or with this one. */
+  /**
+   * Writes the owner record. The caller must have found the archive without an owner, or with this
+   * one.
+   */
   async own(owner: ArchiveOwner): Promise<void> {
     await this.#store.put(ownerName, encodeOwner(owner));
   }
 
-  /** Whether no group has archived anything here. */
+  /** Returns whether no group has archived anything yet. */
   async isEmpty(): Promise<boolean> {
     return (await this.#store.list(groupsPrefix, 1)).length === 0;
   }
 
-  /** Only for a caller that found it without an owner; see leftovers.ts. */
+  /**
+   * The caller must have found the archive without an owner. See src/storage/archive/leftovers.ts.
+   */
   removeLeftovers(isOurs: () => Promise<boolean>): Promise<void> {
     return removeLeftovers(this.#store, isOurs);
   }
 
-  /** Whether a group with a greater number has archived anything. */
+  /** Returns whether any group with a higher number has archived anything. */
   async hasGroupAfter(group: number): Promise<boolean> {
     return (await this.#store.list(groupsPrefix, 1, groupName(group + 1))).length > 0;
   }
 
-  /** What it holds of a group, the newest segment first; without those that are damaged. */
+  /**
+   * Yields the entries of each of a group's segments, newest segment first. Skips damaged segments.
+   */
   async *newestFirst(group: number): AsyncGenerator<readonly ArchivedEntry[]> {
     const listed = await this.#listed(group);
     for await (const { first, last, digest } of this.#list(group).newestFirst(listed)) {
@@ -115,17 +130,23 @@ export class Archive {
     }
   }
 
-  /** The last slot of the group that the archive holds, all before it included; 0: none. */
+  /**
+   * Returns the last slot up to which the group's log is archived without a hole, or 0 if there is
+   * none.
+   */
   async through(group: number): Promise<number> {
     return lastOf(await this.#listed(group));
   }
 
-  /** As `through`, but an archive that so far has only its first snapshot holds that slot. */
+  /** Like `through`, but returns the slot of the initial snapshot if there are no segments yet. */
   async lastHeld(group: number): Promise<number> {
     return (await this.through(group)) || this.#lastBirth(group);
   }
 
-  /** As `lastHeld` by the manifest alone, which is much cheaper and may be a segment behind. */
+  /**
+   * Like `lastHeld`, but reads only the manifest, which is much cheaper and may be one segment
+   * behind.
+   */
   async lastListed(group: number): Promise<number> {
     return lastOf(contiguous((await this.#list(group).read()) ?? [])) || this.#lastBirth(group);
   }
@@ -134,7 +155,10 @@ export class Archive {
     return (await this.snapshots(group).births()).at(-1)?.slot ?? 0;
   }
 
-  /** Whether a slot that it holds has a snapshot, or a listed log from one or from the beginning. */
+  /**
+   * Returns whether the state at an archived slot can be rebuilt, from a snapshot at that slot or
+   * by replaying the log from an earlier snapshot or from the start.
+   */
   async canBuild(group: number, slot: number): Promise<boolean> {
     if (slot === 0) return true;
     const base = (await this.snapshots(group).slots()).findLast((each) => each <= slot) ?? 0;
@@ -143,7 +167,10 @@ export class Archive {
     return listed.length > 0 && firstOf(listed) <= base + 1;
   }
 
-  /** The slot of the snapshot from which the log runs unbroken up to `last`; 0: from its beginning. */
+  /**
+   * Returns the slot of the snapshot from which the log is unbroken up to `last`, or 0 if the log
+   * is complete from the start.
+   */
   async logBegins(group: number, last: number): Promise<number> {
     const snapshots = this.snapshots(group);
     const born = (await snapshots.births()).findLast(({ slot }) => slot <= last)?.slot ?? 0;
@@ -152,20 +179,23 @@ export class Archive {
     return isWhole ? born : Math.max(born, await snapshots.oldestFor(firstOf(listed)));
   }
 
-  /** Whether all of a group was archived by a version that kept no timestamps. */
+  /**
+   * Returns whether all of a group's segments were archived by a version that recorded no
+   * timestamps.
+   */
   async isUntimed(group: number): Promise<boolean> {
     const listed = (await this.#list(group).read()) ?? [];
     return listed.length > 0 && listed.every(({ marks }) => marks === undefined);
   }
 
-  /** The first slot that it lists of the group; 1: it lists none, or all. */
+  /** Returns the first slot that the archive lists for the group, or 1 if it lists none. */
   async firstOf(group: number): Promise<number> {
     return firstOf(await this.#listed(group));
   }
 
   /**
-   * Takes the entries that follow; gives the last slot that is listed, and so may be truncated.
-   * Entries that do not follow what is there are not taken.
+   * Appends entries as a new segment, and returns the last listed slot, up to which the local log
+   * may be truncated. Entries that do not continue the archived log are ignored.
    */
   async add(
     group: number,
@@ -176,7 +206,8 @@ export class Archive {
     const first = entries[0]?.slot ?? 0;
     const last = first + entries.length - 1;
     const owner = await this.#store.get(ownerName);
-    // Before the manifest is read that is written again: a snapshot takes long, and another one may lead by then.
+    // Do this before reading the manifest that will be rewritten: verifying a snapshot is slow, and
+    // another replica may become leader meanwhile.
     const keptSlot = await this.#keptSlot(group, keepFrom);
     const list = this.#list(group);
     let segments = contiguous((await list.read()) ?? []);
@@ -184,7 +215,8 @@ export class Archive {
     if (first !== listed + 1) segments = await this.#dated(group, listed, marks);
     const begins = segments.length === 0 && first > 1 && (await this.snapshots(group).reach(first));
     if (first !== lastOf(segments) + 1 && !begins) return lastOf(segments);
-    // A second segment without any list would look as if that had been lost.
+    // List the first segment now, because two segments without a manifest would look like a lost
+    // manifest.
     if (listed === 0 && segments.length > 0) await list.write(segments);
     const name = archivedName(group, first, last);
     await this.#store.put(name, bytes);
@@ -203,8 +235,8 @@ export class Archive {
   }
 
   /**
-   * If the archive was emptied while a segment was added, the new manifest lists segments that are gone.
-   * That would hide the loss, and the group would never be seeded again.
+   * Undoes an upload if the archive was emptied meanwhile. The new manifest would list segments
+   * that are gone, which would hide the loss, and the group would never be seeded again.
    */
   async #undoIfEmptied(
     group: number,
@@ -218,11 +250,12 @@ export class Archive {
     throw new ArchiveDamaged(`the archive was emptied while group ${group} was being archived`);
   }
 
-  /** All that is there, with what `marks` tell of the times of the segments after the slot `listed`. */
+  /** Returns all segments, adding timestamps from `marks` to the unlisted ones. */
   async #dated(group: number, listed: number, marks: readonly Mark[]): Promise<ListedRange[]> {
     const all = await this.#listed(group);
-    // Who wrote one segment and did not come to list it has left no times: it counts as archived now. Of
-    // what a lost or overwritten manifest listed nobody knows them, but as far as `marks` go back.
+    // A leader that wrote one segment and stopped before listing it left no timestamps, so that
+    // segment counts as archived now. For segments from a lost or overwritten manifest, the times
+    // are known only as far back as `marks` reaches.
     const isOneLeft = listed > 0 && all.at(-2)?.last === listed;
     const known = isOneLeft ? 0 : (marks[0]?.slot ?? Infinity);
     return all.map((range) =>
@@ -241,8 +274,9 @@ export class Archive {
   }
 
   /**
-   * From where on segments are needed to go back to that time, or any later one: the slot of the last whole snapshot
-   * before it. That one stays: whoever goes on from there knows the archive by what it last chose.
+   * Returns the first slot needed to restore to the cutoff time or later, which is the slot of the
+   * last intact snapshot before the cutoff. The entry in that slot is retained too, because a
+   * replica that continues from the snapshot recognizes the archive by its last chosen entry.
    */
   async #keptSlot(group: number, { keepFromMs, agreedFromMs }: KeepFrom): Promise<number> {
     let slots = keepFromMs === undefined ? [] : await this.#snapshotsBefore(group, keepFromMs);
@@ -252,7 +286,10 @@ export class Archive {
     return 0;
   }
 
-  /** The slots of those for which a segment could leave, the latest first. */
+  /**
+   * Returns the slots of the snapshots up to `atMs` that make at least one segment unnecessary,
+   * newest first.
+   */
   async #snapshotsBefore(group: number, atMs: number): Promise<readonly number[]> {
     const segments = contiguous((await this.#list(group).read()) ?? []);
     const then = (await this.#list(group).slotAt(segments, atMs))?.slot ?? 0;
@@ -263,15 +300,16 @@ export class Archive {
   }
 
   /**
-   * Removes what is listed no more, from before `first`, which the manifest was seen to begin with a
-   * while ago: whoever was adding then has ended. Tells where it begins now.
+   * Deletes the unlisted segments and snapshots before `first`, and returns the manifest's current
+   * first slot. `first` must have been the manifest's first slot long enough ago that any upload
+   * then in progress has finished.
    */
   async removeBefore(group: number, first: number): Promise<number> {
     const now = firstOf((await this.#list(group).read()) ?? []);
     if (first === 1 || now < first) return now;
     const snapshots = this.snapshots(group);
     const isOld = (name: string): boolean => Number(/-(\d{16})\.\w+$/.exec(name)?.[1]) < first;
-    // Sorted: the oldest come first.
+    // Names are sorted, so the oldest segments come first.
     for (let left = true; left;) {
       const names = await this.#store.list(segmentsPrefix(group), removedAtOnce);
       const old = names.filter(isOld);
@@ -289,34 +327,40 @@ export class Archive {
   }
 
   /**
-   * The last slot that was known to be chosen at a time; undefined: nobody knows, since what was archived
-   * then has no times, or has lost them, or is not kept for so long.
+   * Returns the last slot known to be chosen at `atMs`. Returns undefined if the timestamps for
+   * that time were never recorded, were lost or have expired.
    */
   async slotAt(group: number, atMs: number): Promise<number | undefined> {
     const list = this.#list(group);
     const manifest = contiguous((await list.read()) ?? []);
     const unlisted = await segmentsAfter(this.#store, group, manifest);
-    // One segment beyond the manifest is being added, and is not archived yet.
+    // A single segment beyond the manifest is still being added, and does not count as archived.
     const isAdding = manifest.length > 0 && unlisted.length === 1;
     const listed = isAdding ? manifest : [...manifest, ...unlisted];
     if (listed.length === 0) return this.#unwrittenAt(group, atMs);
     const slot = await this.#markedAt(group, listed, atMs);
     if (slot === undefined) return undefined;
-    // What comes next without times may have been chosen by then as well.
+    // If the next segment has no timestamps, it may have been chosen by then too, so the answer is
+    // unknown.
     for await (const { marks } of list.segments(listed, slot + 1)) return marks && slot;
     return slot;
   }
 
-  /** Of a group that lists nothing: one that split from another one begins with a snapshot. */
+  /**
+   * Handles a group without listed segments. If a split created it, its archive starts with a
+   * snapshot.
+   */
   async #unwrittenAt(group: number, atMs: number): Promise<number | undefined> {
-    // Its manifest is lost, and so is its beginning.
+    // Segments exist, so both the manifest and the start of the log are lost.
     if ((await this.#store.list(segmentsPrefix(group), 1)).length > 0) return undefined;
     const snapshots = this.snapshots(group);
     const only = (await snapshots.slots()).at(-1) ?? (await snapshots.births()).at(-1)?.slot;
     return only === undefined ? 0 : snapshots.bornBy(atMs, only);
   }
 
-  /** The slot of the last mark by then, or of the group's beginning. */
+  /**
+   * Returns the slot of the last mark up to `atMs`, or else the slot at which the group started.
+   */
   async #markedAt(
     group: number,
     listed: readonly ListedRange[],
@@ -328,12 +372,15 @@ export class Archive {
     return slot >= oldest ? slot : this.snapshots(group).bornBy(atMs, oldest);
   }
 
-  /** When the last of what is archived of a group was chosen; undefined: nobody knows. */
+  /** Returns when the group's last archived entry was chosen, or undefined if that is unknown. */
   async newestMs(group: number): Promise<number | undefined> {
     return (await this.#listed(group)).flatMap(({ marks = [] }) => marks).at(-1)?.atMs;
   }
 
-  /** From when on a group can be brought back, where the archive does not go back to its beginning. */
+  /**
+   * Returns the earliest time to which a group can be restored, or undefined if the archive has its
+   * whole log or the time is unknown.
+   */
   async keptSinceMs(group: number): Promise<number | undefined> {
     const listed = await this.#listed(group);
     if (firstOf(listed) === 1) return undefined;
@@ -345,18 +392,23 @@ export class Archive {
     return undefined;
   }
 
-  /** What the manifest lists, up to its first hole, and the segments that go on from there. */
+  /**
+   * Returns the manifest's ranges up to the first hole, followed by any unlisted segments that
+   * continue them.
+   */
   async #listed(group: number): Promise<ListedRange[]> {
     const manifest = contiguous((await this.#list(group).read()) ?? []);
     return [...manifest, ...(await segmentsAfter(this.#store, group, manifest))];
   }
 
-  /** The entries from one slot to another, in order; throws ArchiveDamaged where one is not there. */
+  /**
+   * Yields the entries of slots `from` to `to` in order. Throws `ArchiveDamaged` if one is missing.
+   */
   async *entries(group: number, from: number, to: number): AsyncGenerator<ArchivedEntry> {
     for await (const { entries } of this.parts(group, from, to)) yield* entries;
   }
 
-  /** The same as they were archived together, with what is known of their times. */
+  /** Like `entries`, but yields the entries segment by segment, with their timestamps. */
   async *parts(group: number, from: number, to: number): AsyncGenerator<ArchivedPart> {
     let next = from;
     const listed = await this.#listed(group);
@@ -383,13 +435,17 @@ export class Archive {
     }
   }
 
-  /** Whether all that is listed is there, as it was made, without a hole. */
+  /**
+   * Checks that all listed objects exist, are intact and leave no hole, and returns the problems
+   * found.
+   */
   async verify(group: number): Promise<Finding[]> {
     const list = this.#list(group);
     const manifest = await list.read();
     const names = await this.#store.list(segmentsPrefix(group));
     const findings: Finding[] = [];
-    // Who stopped before the first list was written left segments of the first slots alone.
+    // A leader that stopped before writing the first manifest left only segments that start at the
+    // group's first slot.
     const births = await this.snapshots(group).births();
     const firsts = [1, ...births.map(({ slot }) => slot + 1)];
     const isBeginning = names.every((name) => firsts.includes(rangeOfName(name)?.first ?? 1));
@@ -424,7 +480,8 @@ export class Archive {
     }
     const hole = holeAmong(names, next);
     if (hole !== undefined) findings.push({ kind: 'hole', ...hole });
-    // Of a child that nobody has written to there is its first snapshot, and no segment.
+    // A group that was created by a split and never written to has its initial snapshot, but no
+    // segments.
     const born = listed.length === 0 && !names.some(rangeOfName) ? births.at(-1)?.slot : undefined;
     if (born !== undefined && !(await snapshots.reach(born + 1))) {
       findings.push({ kind: 'hole', first: 1, last: born });
@@ -432,7 +489,10 @@ export class Archive {
     return findings;
   }
 
-  /** Writes the manifest anew, from what it or the segments' names tell; false: some of it is not there. */
+  /**
+   * Rewrites the manifest from what is left of it and from the segments' names. Returns false if
+   * segments are missing.
+   */
   async relist(group: number): Promise<boolean> {
     const list = this.#list(group);
     const listed: ListedRange[] = [];
@@ -446,14 +506,15 @@ export class Archive {
     return true;
   }
 
-  /** A segment is lost for good: it is not found wrong again. */
+  /** Records that a segment is permanently lost, so that `verify` stops reporting it. */
   async giveUp(group: number, range: Pick<Finding, 'first' | 'last'>): Promise<void> {
     await this.#store.put(lostName(group, range), sealJson(lostKind, range));
   }
 
   /**
-   * Lists the slots between the end of the log and a later snapshot as lost, so that the log can continue
-   * from the snapshot. Times in between resolve to a lost slot, and so fail instead of giving older data.
+   * Lists the slots between the end of the log and a later snapshot as lost, so that the log can
+   * continue from the snapshot. Times in between resolve to a lost slot, and so fail instead of
+   * giving older data.
    */
   async skipTo(group: number, snapshot: Mark): Promise<void> {
     const listed = await this.#listed(group);
@@ -468,7 +529,10 @@ export class Archive {
     await this.#list(group).write([...listed, { first, last, digest: '', marks }]);
   }
 
-  /** Mends a damaged or lost segment with what a live replica holds of its slots. */
+  /**
+   * Rewrites a damaged or missing segment from a live replica's entries, and returns whether that
+   * succeeded.
+   */
   async mend(group: number, entries: readonly ArchivedEntry[]): Promise<boolean> {
     const bytes = encodeSegment(group, entries);
     const [first = 0, last = 0] = [entries[0]?.slot, entries.at(-1)?.slot];

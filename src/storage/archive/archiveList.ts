@@ -1,7 +1,10 @@
 /**
- * What a group's archive lists, read and written through its manifest and pages. What must hold: a page
- * is listed only after it was read back as it was written, and is never changed; whoever reads a range
- * of slots reads the pages of that range alone.
+ * Reads and writes the list of a group's archived segments, which is stored as a manifest and a
+ * tree of pages.
+ *
+ * Invariants:
+ * - A page is listed only after it has been read back intact, and is never modified.
+ * - Reading a range of slots reads only the pages that cover it.
  */
 import {
   decodeArchiveManifest,
@@ -14,12 +17,17 @@ import type { ListedRange, Mark } from './archiveManifest.ts';
 import { digestOf } from './archiveSegment.ts';
 import type { ObjectStore } from './objectStore.ts';
 
-/** What a page lists; the manifest keeps so much of each level at least, and less than twice as much. */
+/**
+ * The number of entries in a page. Once a level has twice as many in the manifest, the oldest move
+ * to a page.
+ */
 const pageLength = 128;
-/** Pages that are made at once: a manifest of the time before there were any may list very much. */
+/**
+ * The limit on pages created per write. A manifest written before pages existed may be very long.
+ */
 const pagesAtOnce = 8;
 
-/** The archive does not hold what it lists. */
+/** An object that the archive lists is missing or corrupted. */
 export class ArchiveDamaged extends Error {
   override readonly name = 'ArchiveDamaged';
 }
@@ -35,7 +43,7 @@ export class ArchiveList {
     this.#group = group;
   }
 
-  /** Segments and pages; undefined where there is no manifest that is whole. */
+  /** Returns the manifest's segments and pages, or undefined if there is no intact manifest. */
   async read(): Promise<ListedRange[] | undefined> {
     const bytes = await this.#store.get(manifestName(this.#group));
     return bytes && decodeArchiveManifest(bytes, this.#group);
@@ -46,7 +54,7 @@ export class ArchiveList {
     await this.#store.put(manifestName(this.#group), manifest);
   }
 
-  /** The oldest of a level go to a page of their own where there are enough of them. */
+  /** Moves the oldest entries of a level into a new page whenever the level has enough of them. */
   async #rolled(listed: readonly ListedRange[]): Promise<readonly ListedRange[]> {
     let rest = listed;
     for (let pages = 0; pages < pagesAtOnce; pages += 1) {
@@ -97,7 +105,10 @@ export class ArchiveList {
     }
   }
 
-  /** The segments that hold slots from one on, in order; passes over a damaged page where told. */
+  /**
+   * Yields, in order, the segments that contain slots from `from` on. A damaged page throws, unless
+   * `damaged` is given, which is then called instead.
+   */
   async *segments(
     listed: readonly ListedRange[],
     from = 1,
@@ -118,7 +129,7 @@ export class ArchiveList {
     }
   }
 
-  /** The same, the newest first. */
+  /** Yields all segments, newest first. */
   async *newestFirst(listed: readonly ListedRange[]): AsyncGenerator<ListedRange> {
     for (const each of [...listed].reverse()) {
       if (each.level === undefined) yield each;
@@ -127,8 +138,8 @@ export class ArchiveList {
   }
 
   /**
-   * The last slot that was known to be chosen at a time; undefined: nothing was, as far as anybody
-   * knows. Clocks of leaders may differ: what comes after a later mark is later.
+   * Returns the last mark up to `atMs`, or undefined if no slot is known to have been chosen by
+   * then. Leaders' clocks may disagree, so the search stops at the first mark that is later.
    */
   async slotAt(listed: readonly ListedRange[], atMs: number): Promise<Mark | undefined> {
     let found: Mark | undefined;

@@ -1,14 +1,19 @@
 /**
- * The lists of a group's archive: which segments it consists of, each with its digest, and when their
- * slots were known to be chosen. The manifest lists the newest segments, and pages that list older
- * ones, or pages of those in turn: it does not grow with the archive. What must hold: what is listed
- * follows one another without a hole, from slot 1 on, or from one that a snapshot reaches.
+ * The encoding of a group's archive manifest, which lists its segments with their digests and the
+ * times at which their slots were known to be chosen. The manifest lists the newest segments
+ * directly and older ones through a tree of pages, so it stays small as the archive grows.
  *
- * Format 3 is as 2, and begins after slot 1: earlier programs would take that for a hole.
- * Format 2: offset 0 the prefix of fileFormat.ts (16), then as bytes.ts writes them the group and what
- *        is listed, at the end the SHA-256 of all before (32)
- * Format 1, which lists segments alone: 16 group (4), 20 how many segments (4), then of each the first
- *        slot (8), last slot (8) and digest (32), and the SHA-256 (32)
+ * Invariant: The listed ranges are contiguous, and start at slot 1 or at a slot that a snapshot
+ * covers.
+ *
+ * Formats, with sizes in bytes:
+ * - Format 1 lists only segments: the prefix of fileFormat.ts (16), the group (4), the number of
+ *   segments (4), then each segment's first slot (8), last slot (8) and digest (32), and a SHA-256
+ *   (32).
+ * - Format 2: the prefix (16), the group and the ranges as encoded by bytes.ts, and a SHA-256 of
+ *   everything before it (32).
+ * - Format 3 has the layout of format 2 but starts after slot 1, which earlier versions would
+ *   mistake for a hole.
  *
  * Timestamps live only in the paged manifest, so segments can be rebuilt byte for byte. Segments
  * missing from a manifest are found by name, so competing leaders need no conditional put.
@@ -23,7 +28,10 @@ const wholeFormat = 2;
 const fixedBytes = 24;
 const entryBytes = 48;
 
-/** The slots up to this one were known to be chosen then, by the wall clock of who led. */
+/**
+ * Records that all slots up to `slot` were known to be chosen at `atMs`, by the leader's wall
+ * clock.
+ */
 export interface Mark {
   readonly slot: number;
   readonly atMs: number;
@@ -32,17 +40,20 @@ export interface Mark {
 export interface ListedRange {
   readonly first: number;
   readonly last: number;
-  /** SHA-256 of the segment, or page, as hexadecimal digits. */
+  /** The SHA-256 of the segment or page, in hexadecimal. */
   readonly digest: string;
-  /** Undefined: a segment; else a page of the level below, where segments are of level 0. */
+  /**
+   * Undefined for a segment, which counts as level 0. A page at level n lists ranges of level n -
+   * 1.
+   */
   readonly level?: number;
-  /** In order; none where nobody knows. */
+  /** In slot order. Absent if the times are unknown. */
   readonly marks?: readonly Mark[];
 }
 
 export const padded = (value: number, digits: number): string =>
   String(value).padStart(digits, '0');
-/** All names of what groups have archived begin so. */
+/** The prefix of every object name that belongs to a group. */
 export const groupsPrefix = 'group-';
 export const groupName = (group: number): string => `${groupsPrefix}${padded(group, 10)}`;
 
@@ -51,7 +62,7 @@ export const segmentsPrefix = (group: number): string => `${groupName(group)}-`;
 export const archivedName = (group: number, first: number, last: number): string =>
   `${segmentsPrefix(group)}${padded(first, 16)}-${padded(last, 16)}.segment`;
 
-/** What tells that a segment is lost for good. */
+/** The file kind of the marker that records a permanently lost segment. */
 export const lostKind: FileKind = { magic: 'triadlst', format: 1 };
 export const lostPrefix = (group: number): string => `${groupName(group)}.lost-`;
 export const lostName = (
@@ -59,7 +70,7 @@ export const lostName = (
   { first, last }: Pick<ListedRange, 'first' | 'last'>,
 ): string => `${lostPrefix(group)}${padded(first, 16)}-${padded(last, 16)}`;
 
-/** The slots that a segment's name tells. */
+/** Parses the slot range from a segment's name. */
 export function rangeOfName(name: string): { first: number; last: number } | undefined {
   const [, first, last] = /-(\d{16})-(\d{16})\.segment$/.exec(name) ?? [];
   return first === undefined ? undefined : { first: Number(first), last: Number(last) };
@@ -87,7 +98,7 @@ function readListed(from: ByteReader): ListedRange {
   return { first, last, digest, ...(level > 0 && { level }), ...(marks.length > 0 && { marks }) };
 }
 
-/** A page lists what others come before. */
+/** A page may start at any slot, so it never needs format 3. */
 export function encodeArchivePage(group: number, listed: readonly ListedRange[]): Buffer {
   return encodeList(group, listed, wholeFormat);
 }
@@ -104,7 +115,7 @@ function encodeList(group: number, listed: readonly ListedRange[], format: numbe
   return sealed(Buffer.concat([prefix, to.count(group).list(listed, writeListed).take()])).bytes;
 }
 
-/** Undefined where the bytes are damaged or another group's; throws NewerFormat. */
+/** Returns undefined if the bytes are damaged or belong to another group. Throws `NewerFormat`. */
 export function decodeArchiveManifest(
   source: Buffer,
   group: number,

@@ -1,22 +1,31 @@
 /**
- * Whose an archive is: the region and its history, as `Identity` has them. What must hold: it is
- * written once for an archive, by whoever finds it empty or its own, and never for another region. An
- * archive of the time before there were owners has none.
+ * The owner record of an archive, which names a region and its history id (see `Identity`).
+ *
+ * Invariant: A node writes the record only after finding the archive empty or its own, so an
+ * archive never passes to another region. Archives that predate owner records have none.
  */
 import { openJson, sealJson } from '../sealedJson.ts';
 import type { Identity } from '../identity.ts';
 import type { FileKind } from '../fileFormat.ts';
 
 export interface ArchiveOwner extends Pick<Identity, 'region' | 'history'> {
-  /** When it was found empty by a region that had already run. It knows nothing of earlier times. */
+  /**
+   * When a region that had already run found the archive empty. The archive has no data for earlier
+   * times.
+   */
   readonly sinceMs?: number;
-  /** It was started by a version that publishes completeness marks, so a restore needs one. */
+  /**
+   * The archive was started by a version that publishes completeness marks, so a restore needs one.
+   */
   readonly needsMarks?: boolean;
   /** Completeness marks were published, so their absence is a loss. */
   readonly marked?: boolean;
 }
 
-/** A directory keeps its objects by the first 16 letters of their names: see directoryStore.ts. */
+/**
+ * The name has 16 characters because src/storage/archive/directoryStore.ts uses that many as the
+ * folder name.
+ */
 export const ownerName = 'archive-identity';
 export const ownerKind: FileKind = { magic: 'triadaid', format: 1 };
 
@@ -28,6 +37,6 @@ export const encodeOwner = ({
   marked,
 }: ArchiveOwner): Buffer => sealJson(ownerKind, { region, history, sinceMs, needsMarks, marked });
 
-/** Undefined where the bytes are damaged; throws NewerFormat. */
+/** Returns undefined if the bytes are damaged. Throws `NewerFormat`. */
 export const decodeOwner = (bytes: Buffer): ArchiveOwner | undefined =>
   openJson(ownerKind, bytes, ownerName) as ArchiveOwner | undefined;

@@ -1,11 +1,14 @@
 /**
- * A segment of a group's archive as bytes: the commands of consecutive slots, each with the checksum
- * that its maker gave it. What must hold: a segment whose bytes are not those that were written is
- * never read as one, and it names its group and slots itself, so that none is taken for another.
+ * The encoding of an archive segment, which holds the commands of consecutive slots, each with its
+ * original checksum.
  *
- * Offset 0 the prefix of fileFormat.ts (16), 16 group (4), 20 zeros (4), 24 first slot (8),
- *        32 last slot (8), then for each slot its kind (4), length (4), checksum (4) and body, at
- *        the end the SHA-256 of all before (32)
+ * Invariants:
+ * - A corrupted segment never decodes successfully.
+ * - A segment contains its own group and slot range, so it cannot be mistaken for another.
+ *
+ * Layout, with sizes in bytes: the prefix of fileFormat.ts (16), the group (4), zeros (4), the
+ * first slot (8) and the last slot (8); then each entry's kind (4), length (4), checksum (4) and
+ * body; and a SHA-256 of everything before it (32).
  */
 import { createHash } from 'node:crypto';
 import type { Hash } from 'node:crypto';
@@ -20,7 +23,7 @@ const fixedBytes = 40;
 const entryBytes = 12;
 const digestBytes = 32;
 
-/** What was chosen in a slot; `kind` and `body` are the services' own. */
+/** The command chosen in a slot. `kind` and `body` are opaque to the storage layer. */
 export interface ArchivedEntry {
   readonly slot: number;
   readonly kind: number;
@@ -38,23 +41,29 @@ export const digestOf = (bytes: Uint8Array): Buffer => createHash('sha256').upda
 
 interface Sealed {
   readonly bytes: Buffer;
-  /** SHA-256 of all of them, as hexadecimal digits: what a list knows them by. */
+  /** The SHA-256 of `bytes` in hexadecimal, by which a manifest identifies the object. */
   readonly digest: string;
 }
 
-/** The seal of what was hashed so far, and the digest of that with `seal` behind it: no byte is hashed twice. */
+/**
+ * Returns the hash of the data so far, which is the trailer or `seal`, and the digest of the data
+ * followed by that trailer. No byte is hashed twice.
+ */
 function digestsOf(hash: Hash, seal?: Uint8Array): { seal: Buffer; digest: string } {
   const own = hash.copy().digest();
   return { seal: own, digest: hash.update(seal ?? own).digest('hex') };
 }
 
-/** Appends the digest of all before it. */
+/** Appends a SHA-256 trailer to the bytes. */
 export function sealed(bytes: Buffer): Sealed {
   const { seal, digest } = digestsOf(createHash('sha256').update(bytes));
   return { bytes: Buffer.concat([bytes, seal]), digest };
 }
 
-/** What `sealed` was given; undefined where it is damaged, or has another digest than is `listed`. Throws NewerFormat. */
+/**
+ * Verifies and strips the trailer that `sealed` appended. Returns undefined if the bytes are
+ * damaged or their digest is not `listed`. Throws `NewerFormat`.
+ */
 export function opened(
   source: Buffer,
   kind: FileKind,
@@ -88,8 +97,8 @@ function writeEntry(target: Buffer, { slot, kind, body, sum }: ArchivedEntry, at
 }
 
 /**
- * The entries are of consecutive slots; throws where one is not as its maker made it. A segment has
- * megabytes: who has other work to do takes it in pieces.
+ * Encodes the entries of consecutive slots, and throws if one fails its checksum. A segment can be
+ * megabytes long, so the work is split into chunks between which the caller can yield.
  */
 export function* encoding(group: number, entries: readonly ArchivedEntry[]): Pieces<Sealed> {
   const [first, last] = [entries[0]?.slot, entries.at(-1)?.slot];
@@ -122,7 +131,9 @@ interface ReadSegment extends SlotRange {
   readonly entries: readonly ArchivedEntry[];
 }
 
-/** Undefined where the bytes are damaged, or have another digest than is `listed`; throws NewerFormat. */
+/**
+ * Returns undefined if the bytes are damaged or their digest is not `listed`. Throws `NewerFormat`.
+ */
 export function decodeSegment(
   source: Buffer,
   name: string,

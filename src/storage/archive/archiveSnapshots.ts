@@ -1,12 +1,16 @@
 /**
- * Snapshots in a group's archive: its items at one slot, so that nobody replays all history. What must
- * hold: one that is listed was read back whole as it was written; what is read of it is what was
- * written, or the reading fails.
+ * The snapshots in a group's archive. A snapshot holds the group's items at one slot, so that a
+ * rebuild need not replay the whole log.
  *
- * The items lie in parts of some megabytes; the snapshot itself comes after them, and is all that makes
- * them count. Both: offset 0 the prefix of fileFormat.ts (16), then as bytes.ts writes them the group, the
- * slot and, of a part, its number and items, of the snapshot what `SnapshotFacts` tells and the digest
- * of each part; at the end the SHA-256 of all before (32)
+ * Invariants:
+ * - A snapshot is listed only after all of it has been read back intact.
+ * - A read returns exactly what was written, or fails.
+ *
+ * The items are stored in parts of a few megabytes. A descriptor object is written last and commits
+ * them. Both kinds of object start with the prefix of fileFormat.ts (16 bytes), followed by the
+ * group and the slot as encoded by bytes.ts. A part continues with its number and its items, and a
+ * descriptor with the fields of `ItemChecksum` and the digest of each part. Both end with a SHA-256
+ * of everything before it (32 bytes).
  */
 import { ByteReader, ByteWriter, Malformed } from '../../world/bytes.ts';
 import { prefixBytes, writePrefix } from '../fileFormat.ts';
@@ -30,7 +34,7 @@ interface Snapshot extends ItemChecksum {
 interface Stored {
   readonly name: string;
   readonly source: Buffer;
-  /** What its snapshot knows a part by. */
+  /** For a part, the digest that the snapshot's descriptor lists. */
   readonly digest?: string;
 }
 
@@ -66,24 +70,29 @@ export class ArchiveSnapshots {
     this.#group = group;
   }
 
-  /** The slots that there are snapshots of, the oldest first. */
+  /** Returns the slots of all snapshots, oldest first. */
   async slots(): Promise<readonly number[]> {
     const prefix = snapshotsPrefix(this.#group);
     const names = await this.#store.list(prefix);
     return names.map((name) => Number(name.slice(prefix.length)));
   }
 
-  /** The oldest from which what is listed from a slot on goes on; Infinity: there is none. */
+  /**
+   * Returns the slot of the oldest snapshot that a log starting at `first` can continue, or
+   * Infinity if there is none.
+   */
   async oldestFor(first: number): Promise<number> {
     return (await this.slots()).find((slot) => slot >= first - 1) ?? Infinity;
   }
 
-  /** Whether one of them stands for all before a slot. */
+  /** Returns whether some snapshot covers all slots before `first`. */
   async reach(first: number): Promise<boolean> {
     return (await this.oldestFor(first)) < Infinity;
   }
 
-  /** With this snapshot the archive of a group begins that split from another one. */
+  /**
+   * Writes a birth record, which identifies the initial snapshot of a group that a split created.
+   */
   async addBirth({ slot, atMs }: Mark): Promise<void> {
     await this.#store.put(
       `${birthsPrefix(this.#group)}${padded(slot, 16)}-${atMs}`,
@@ -91,7 +100,10 @@ export class ArchiveSnapshots {
     );
   }
 
-  /** Several where leaders changed meanwhile; the oldest first. */
+  /**
+   * Returns the birth records, oldest first. There are several if the leader changed while the
+   * initial snapshot was being taken.
+   */
   async births(): Promise<readonly Mark[]> {
     const prefix = birthsPrefix(this.#group);
     return (await this.#store.list(prefix)).map((name) => {
@@ -100,13 +112,16 @@ export class ArchiveSnapshots {
     });
   }
 
-  /** The first snapshot stands for a child until its next write, and for the second before it was taken. */
+  /**
+   * Returns `slot` if it is an initial snapshot that is valid at `atMs`. Such a snapshot represents
+   * its group from one second before it was taken until the group's next write.
+   */
   async bornBy(atMs: number, slot: number | undefined): Promise<number | undefined> {
     const births = await this.births();
     return births.find((birth) => birth.slot === slot && birth.atMs <= atMs + birthMs)?.slot;
   }
 
-  /** Of items in the order of their keys, with their checksum. */
+  /** Writes a snapshot from items in key order and their checksum. */
   async add(sum: ItemChecksum, items: AsyncIterable<Item>): Promise<void> {
     const { slot } = sum;
     const parts: string[] = [];
@@ -127,9 +142,9 @@ export class ArchiveSnapshots {
     await this.#finish({ ...sum, parts });
   }
 
-  /** Makes the parts count. */
+  /** Writes the descriptor, which commits the parts. */
   async #finish({ slot, sum, items, bytes, parts }: Snapshot): Promise<void> {
-    // Whoever tidies takes a writer that is very slow for one that has ended.
+    // Cleanup may have mistaken a very slow writer for a dead one, and deleted its parts.
     if ((await this.#store.list(partsPrefix(this.#group, slot))).length < parts.length)
       throw new Error(`parts of the snapshot of slot ${slot} were removed while it was written`);
     const to = new ByteWriter().count(this.#group).count(slot).text(sum);
@@ -175,8 +190,9 @@ export class ArchiveSnapshots {
   }
 
   /**
-   * Throws ArchiveDamaged where something of it is not there. `copyTo`: those of this group in another archive, which
-   * have this one too once it is read to its end.
+   * Yields a snapshot's items, and throws `ArchiveDamaged` if a part is missing or damaged.
+   * `copyTo` is the same group's snapshot set in another archive, which holds a copy once the
+   * iteration completes.
    */
   async *items(slot: number, copyTo?: ArchiveSnapshots): AsyncGenerator<Item> {
     const parts = this.#parts(slot, copyTo);
@@ -198,7 +214,7 @@ export class ArchiveSnapshots {
     if (copyTo !== undefined) await copyTo.#finish(facts);
   }
 
-  /** Whether all of it is there, as it was written. */
+  /** Returns whether the descriptor and all parts exist and are intact. */
   async isWhole(slot: number): Promise<boolean> {
     try {
       const { parts } = await this.facts(slot);
@@ -214,8 +230,8 @@ export class ArchiveSnapshots {
   }
 
   /**
-   * Removes the parts that no snapshot makes count, of slots before one that the group had reached a while
-   * ago: whoever was writing those has ended.
+   * Deletes uncommitted parts of slots below `before`. The group must have reached that slot long
+   * enough ago that their writers have stopped.
    */
   async removeUnfinished(before: number): Promise<void> {
     const prefix = itemsPrefix(this.#group);
@@ -227,7 +243,7 @@ export class ArchiveSnapshots {
     }
   }
 
-  /** First what makes it count. */
+  /** Deletes the descriptor first, so that a listed snapshot never lacks parts. */
   async remove(slot: number): Promise<void> {
     await this.#store.delete(snapshotName(this.#group, slot));
     const parts = await this.#store.list(partsPrefix(this.#group, slot));

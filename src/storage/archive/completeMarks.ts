@@ -1,10 +1,11 @@
 /**
- * The archive's completeness marks: through which slots it holds every group of the region, and as of
- * when. See src/protocol/regionRestore.ts.
+ * The archive's completeness marks. Each records the slot up to which the archive holds every group
+ * of the region at a given time. See src/protocol/regionRestore.ts.
  *
- * A mark is an object `complete-TIME-RANDOM`. It lists all groups, or only those that differ from an
- * earlier mark that does. `archive-complete` names the newest mark and says until when nothing has
- * changed since, so that an idle region rewrites one small object however many groups it has.
+ * A mark is an object `complete-TIME-RANDOM`. A full mark lists all groups, and any other mark
+ * lists only the groups that differ from an earlier full mark. The head object, `archive-complete`,
+ * names the newest mark and records until when nothing has changed, so that an idle region rewrites
+ * one small object however many groups it has.
  */
 import type { Mark, Slots } from '../../protocol/regionRestore.ts';
 import { randomName } from '../../world/random.ts';
@@ -17,22 +18,24 @@ export const completeKind: FileKind = { magic: 'triadcpl', format: 1 };
 export const marksPrefix = 'complete-';
 export const headName = 'archive-complete';
 
-/** With so many digits a directory store keeps about three hours of marks in one folder. */
+/** With this many digits, a directory store keeps about three hours of marks in one folder. */
 const timeDigits = 14;
 const namesAtOnce = 1_000;
 /** While the control plane runs, a mark that lists all groups is written at least this often. */
 export const fullMarkMs = 3_600_000;
 
 export interface TimedMark extends Mark {
-  /** When its first pass began, by the control plane's wall clock. */
+  /** When the mark's first pass started, by the control plane's wall clock. */
   readonly atMs: number;
-  /** When its second pass ended. */
+  /** When the mark's second pass ended. */
   readonly reachMs: number;
 }
 
 export interface StoredMark extends TimedMark {
   readonly name: string;
-  /** The head that this mark replaced. Undefined: it is the first mark, or the head was lost. */
+  /**
+   * The head that this mark replaced. Undefined if this is the first mark, or if the head was lost.
+   */
   readonly previous: Head | undefined;
 }
 
@@ -74,14 +77,14 @@ export const sameSlots = (a: Slots, b: Slots): boolean =>
 
 export class CompleteMarks {
   readonly #store: ObjectStore;
-  /** The last full mark that was written here. */
+  /** The last full mark that this instance wrote. */
   #base: StoredMark | undefined;
 
   constructor(store: ObjectStore) {
     this.#store = store;
   }
 
-  /** Undefined if it is absent or damaged: the marks themselves are found by their names. */
+  /** Returns undefined if the head is absent or damaged. The marks can still be found by name. */
   async head(): Promise<Head | undefined> {
     const bytes = await this.#store.get(headName);
     return bytes && (openJson(completeKind, bytes, headName) as Head | undefined);
@@ -104,7 +107,10 @@ export class CompleteMarks {
     return stored;
   }
 
-  /** Undefined: a full mark is due, is not much larger, or is needed to replace a lost one. */
+  /**
+   * Returns undefined if a full mark should be written instead: because one is due, would not be
+   * much larger, or must replace a lost one.
+   */
   async #difference(mark: TimedMark): Promise<ReturnType<typeof differenceOf> | undefined> {
     const base = this.#base;
     if (base === undefined || Math.abs(mark.atMs - base.atMs) >= fullMarkMs) return undefined;
@@ -118,7 +124,7 @@ export class CompleteMarks {
     return bytes && (openJson(completeKind, bytes, name) as Encoded | undefined);
   }
 
-  /** Undefined if it, or the mark that it is based on, is absent or damaged. */
+  /** Returns undefined if the mark or its base is absent or damaged. */
   async read(name: string): Promise<StoredMark | undefined> {
     const own = await this.#encoded(name);
     const base = own?.base === undefined ? { rows: [] } : await this.#encoded(own.base);
@@ -140,7 +146,7 @@ export class CompleteMarks {
     }
   }
 
-  /** The intact marks from a time on, oldest first. */
+  /** Yields the intact marks from `atMs` on, oldest first. */
   async *from(atMs: number): AsyncGenerator<StoredMark> {
     for await (const name of this.#names(atMs)) {
       const mark = await this.read(name);
@@ -148,7 +154,10 @@ export class CompleteMarks {
     }
   }
 
-  /** The intact marks up to a time, newest first. Older names are listed only when they are needed. */
+  /**
+   * Yields the intact marks up to `atMs`, newest first. Older names are listed only when they are
+   * needed.
+   */
   async *upTo(atMs: number): AsyncGenerator<StoredMark> {
     let untilMs = Math.floor(atMs) + 1;
     let fromMs = Math.min(untilMs, (await this.head())?.throughMs ?? 0);
@@ -167,7 +176,10 @@ export class CompleteMarks {
     }
   }
 
-  /** Keeps what a restore to this time or a later one needs: the mark before it, and that one's base. */
+  /**
+   * Deletes old marks, but keeps those that a restore to `atMs` or later needs: the preceding mark
+   * and its base.
+   */
   async removeBefore(atMs: number): Promise<void> {
     for await (const { atMs: keptMs } of this.upTo(atMs - fullMarkMs)) {
       for await (const name of this.#names(0)) {

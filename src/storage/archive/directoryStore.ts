@@ -1,7 +1,8 @@
 /**
- * An object store in a directory, which several machines may have in common. Names that begin alike
- * share a folder, so that none holds the objects of all groups. What must hold: a folder is durable
- * before what is in it.
+ * An object store in a directory, which several machines may share. Objects are spread over folders
+ * by name prefix, so that no folder holds the objects of all groups.
+ *
+ * Invariant: A folder is durable before any object in it is.
  */
 import { access, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -9,7 +10,9 @@ import { realDisk } from '../../world/disk.ts';
 import { diskStore } from './objectStore.ts';
 import type { ObjectStore } from './objectStore.ts';
 
-/** Of a name: as much as tells the group. */
+/**
+ * The length of the name prefix that selects the folder. It is just enough to identify the group.
+ */
 const folderLength = 16;
 
 function folderOf(name: string): string {
@@ -30,12 +33,12 @@ export function directoryStore(directory: string, diskAt = realDisk): ObjectStor
     let store = opened.get(folder);
     if (store === undefined) {
       opened.set(folder, (store = open(folder)));
-      // One that could not be made is tried anew the next time.
+      // Do not cache a failure, so that the next call tries again.
       store.catch(() => opened.delete(folder));
     }
     return store;
   };
-  /** Reading makes nothing. */
+  /** Reads do not create folders. */
   const existing = async (folder: string): Promise<ObjectStore | undefined> => {
     if (opened.has(folder)) return making(folder);
     const isThere = await access(join(directory, folder)).then(
@@ -47,7 +50,10 @@ export function directoryStore(directory: string, diskAt = realDisk): ObjectStor
     );
     return isThere ? making(folder) : undefined;
   };
-  /** A folder that was opened may be gone since, with the disk that it was on. */
+  /**
+   * A cached folder may have disappeared with its disk, so ENOENT reopens the folder and retries
+   * once.
+   */
   const retried = <T>(folder: string, work: () => Promise<T>): Promise<T> =>
     work().catch((error: NodeJS.ErrnoException) => {
       if (error.code !== 'ENOENT' || !opened.delete(folder)) throw error;
@@ -55,7 +61,7 @@ export function directoryStore(directory: string, diskAt = realDisk): ObjectStor
     });
   const listIn = (folder: string, prefix: string, max: number, after: string): Promise<string[]> =>
     retried(folder, async () => (await existing(folder))?.list(prefix, max, after) ?? []);
-  /** Of a prefix that does not tell the folder: those of all that begin so. */
+  /** Lists across all matching folders, for a prefix that is too short to select one. */
   const listAll = async (prefix: string, max: number, after: string): Promise<string[]> => {
     const folders = await readdir(directory).catch((error: NodeJS.ErrnoException) => {
       if (error.code === 'ENOENT') return [];

@@ -1,7 +1,9 @@
 /**
- * A leader that is archiving when the archive is emptied may still write one segment and its manifest.
- * It removes them itself, unless it crashes first. They would then pass for another region's data, or
- * hide the loss, and the archive would never be seeded again.
+ * Removes stray objects from an archive that was emptied.
+ *
+ * A leader that is archiving when the archive is emptied may still write one segment and its
+ * manifest. It removes them itself, unless it crashes first. They would then be mistaken for
+ * another region's data, or hide the loss, and the archive would never be seeded again.
  */
 import { groupName, groupsPrefix, rangeOfName } from './archiveManifest.ts';
 import type { ObjectStore } from './objectStore.ts';
@@ -10,8 +12,9 @@ import type { ObjectStore } from './objectStore.ts';
 const leftoversMax = 1_000;
 
 /**
- * Empties an archive without an owner record, if it holds only such objects: nothing can be restored
- * from them. Segments contain data, so they are removed only if the archive `isOurs`.
+ * Empties an archive without an owner record if it holds only such leftovers, from which nothing
+ * can be restored. Segments contain data, so they are removed only if `isOurs` confirms that they
+ * belong to this region.
  */
 export async function removeLeftovers(
   store: ObjectStore,

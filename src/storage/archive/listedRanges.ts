@@ -1,11 +1,11 @@
-/** Ranges of slots as a manifest lists them, in their order. */
+/** Helpers for the ordered slot ranges that an archive manifest lists. */
 import type { ListedRange, Mark } from './archiveManifest.ts';
 
 export const lastOf = (segments: readonly ListedRange[]): number => segments.at(-1)?.last ?? 0;
 
 export const firstOf = (segments: readonly ListedRange[]): number => segments[0]?.first ?? 1;
 
-/** Up to the first hole: each goes on from the one before, or overlaps with it. */
+/** Returns the ranges up to the first hole. Each one continues or overlaps its predecessor. */
 export function contiguous(listed: readonly ListedRange[]): ListedRange[] {
   const hole = listed.findIndex(({ first, last }, index) => {
     const before = listed[index - 1]?.last ?? first - 1;
@@ -14,7 +14,10 @@ export function contiguous(listed: readonly ListedRange[]): ListedRange[] {
   return listed.slice(0, hole < 0 ? undefined : hole);
 }
 
-/** With what is known of its times: its last slot was chosen by the next mark at the latest. */
+/**
+ * Attaches the marks that fall within a range. Its last slot gets the time of the next mark, by
+ * which it was certainly chosen.
+ */
 export function withMarks(range: ListedRange, known: readonly Mark[]): ListedRange {
   const marks = known.filter(({ slot }) => slot >= range.first && slot < range.last);
   const covering = known.find(({ slot }) => slot >= range.last);

@@ -1,6 +1,7 @@
 /**
- * Segments that are found by their names, where no list has them. What must hold: they follow one another
- * without a hole, and nothing is said of their times.
+ * Finds archive segments by their object names, for when no manifest or page lists them.
+ *
+ * Invariant: The segments returned are contiguous and carry no timestamps.
  */
 import { hexOf } from './archiveList.ts';
 import { padded, rangeOfName, segmentsPrefix } from './archiveManifest.ts';
@@ -11,16 +12,17 @@ import { lastOf } from './listedRanges.ts';
 import type { ObjectStore } from './objectStore.ts';
 
 /**
- * Over so many listed segments, at most, another leader's may reach beyond them: it held nothing but what was
- * chosen before the first of those was listed.
+ * How many listed segments back to search for an overlapping segment from another leader that
+ * extends beyond them. Such a segment holds only entries that were chosen before the first segment
+ * it overlaps was listed.
  */
 const overlappedMax = 128;
 
-/** Before the names of all segments that begin with a slot or later. */
+/** Returns a name that sorts before all segments that start at `slot` or later. */
 const nameBefore = (group: number, slot: number): string =>
   `${segmentsPrefix(group)}${padded(slot, 16)}`;
 
-/** Those that go on from what is listed, as far as they are whole. */
+/** Returns the intact, unlisted segments that continue the listed ones. */
 export async function segmentsAfter(
   store: ObjectStore,
   group: number,
@@ -28,7 +30,7 @@ export async function segmentsAfter(
 ): Promise<ListedRange[]> {
   const found: ListedRange[] = [];
   const after = nameBefore(group, listed.at(-overlappedMax)?.first ?? 0);
-  // In the order of their first slots: nothing can go on after a hole.
+  // Names sort by first slot, so no later segment can fill a hole.
   for (const name of await store.list(segmentsPrefix(group), Infinity, after)) {
     const range = rangeOfName(name);
     const through = found.at(-1)?.last ?? lastOf(listed);
@@ -47,7 +49,10 @@ export async function segmentsAfter(
   return found;
 }
 
-/** The first slots from `from` on that no segment has, though one has later ones. Two leaders' may overlap. */
+/**
+ * Returns the first range at or after `from` that no segment covers although later segments exist.
+ * Segments of different leaders may overlap.
+ */
 export function holeAmong(
   names: readonly string[],
   from: number,
@@ -60,7 +65,7 @@ export function holeAmong(
   return undefined;
 }
 
-/** Those that a page listed. */
+/** Finds the segments that a lost or damaged page listed. */
 export async function segmentsOf(
   store: ObjectStore,
   group: number,

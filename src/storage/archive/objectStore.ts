@@ -1,8 +1,13 @@
 /**
- * Where the archive is kept: objects under names, written whole. What must hold: a `put` that has
- * returned is durable, and a name holds one of the bytes that were put under it, never a mixture.
- * Several processes put and get at once. Implementations, which all pass one shared suite: here
- * `diskStore`, a file an object in one folder; directoryStore.ts, s3Store.ts.
+ * The interface of the object store that holds the archive. Objects are named and written
+ * atomically, and several processes may use a store concurrently.
+ *
+ * Invariants:
+ * - A `put` is durable once it returns.
+ * - An object holds the bytes of exactly one `put`, never a mixture.
+ *
+ * The implementations pass one shared test suite. They are `diskStore` below, which keeps each
+ * object as a file in one folder, directoryStore.ts and s3Store.ts.
  */
 import type { Disk } from '../../world/disk.ts';
 import { randomName } from '../../world/random.ts';
@@ -10,19 +15,22 @@ import { readWhole, unfinished, writeWhole } from '../wholeFile.ts';
 
 export interface ObjectStore {
   put(name: string, bytes: Uint8Array): Promise<void>;
-  /** Undefined where there is no such object. */
+  /** Returns undefined if the object does not exist. */
   get(name: string): Promise<Buffer | undefined>;
-  /** The names that begin so, sorted, and come after `after`; some `max` of them at least, where there are more. */
+  /**
+   * Returns the sorted names that start with `prefix` and sort after `after`. The result may be cut
+   * short, but only once it has at least `max` names.
+   */
   list(prefix: string, max?: number, after?: string): Promise<string[]>;
   delete(name: string): Promise<void>;
-  /** What is under way fails. */
+  /** Requests in flight fail. */
   close?(): void;
 }
 
 export function diskStore(disk: Disk): ObjectStore {
   return {
     async put(name, bytes) {
-      // Of its own name: another process may be putting the same object.
+      // The temporary name is unique, because another process may be writing the same object.
       const other = `${name}.${randomName()}${unfinished}`;
       await writeWhole(disk, other, bytes);
       await disk.rename(other, name);

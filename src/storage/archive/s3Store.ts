@@ -1,12 +1,14 @@
 /**
- * An object store in S3, or a service that speaks its protocol. Credentials come from where they
- * usually do: the environment, a profile, the machine's role. What must hold: that of objectStore.ts;
- * requests are bounded in time and fail with what was asked of which bucket. This file is loaded only
- * where a region's config asks for it: the client takes its time and memory.
+ * An object store in S3 or a compatible service. Credentials come from the usual sources: the
+ * environment, a profile or the machine's role.
  *
- * The S3 client adds 12 MB, but is a regular, lazily loaded dependency so that startup cannot fail
- * for lack of it. Its checksums are disabled because some services mishandle them; we read every
- * object back instead.
+ * Invariants:
+ * - The invariants of objectStore.ts apply.
+ * - Every request has a timeout, and its error names the operation and the bucket.
+ *
+ * The S3 client is slow to load and adds 12 MB, so this file is imported only if the region's
+ * config uses S3. It is still a regular dependency, so that startup cannot fail for lack of it. Its
+ * checksums are disabled because some services mishandle them; we read every object back instead.
  */
 import {
   DeleteObjectCommand,
@@ -22,19 +24,19 @@ import type { ObjectStore } from './objectStore.ts';
 
 export interface S3StoreOptions {
   readonly bucket: string;
-  /** Before the names of all objects. */
+  /** Prepended to every object name. */
   readonly prefix: string;
   readonly endpoint?: string | undefined;
   readonly region?: string | undefined;
   readonly forcePathStyle: boolean;
-  /** Names that one page of a list holds; services give 1,000 at most. */
+  /** The page size for listings. Services return at most 1,000 names per page. */
   readonly pageMax?: number;
   readonly clock?: Clock;
-  /** How long one object may take, with all attempts and the whole of its content. */
+  /** The timeout for one object, including all retries and the transfer of its body. */
   readonly limitMs?: number;
 }
 
-/** The service refused, or was not reached. */
+/** The service rejected a request or was unreachable. */
 export class S3Failed extends Error {
   override readonly name = 'S3Failed';
 }
@@ -44,7 +46,7 @@ const requestTimeout = 60_000;
 const maxAttempts = 3;
 const objectMs = 180_000;
 
-/** Where the service is at hand a region need not be named. */
+/** The default region for a custom endpoint, where the region usually does not matter. */
 const anyRegion = 'us-east-1';
 
 export function clientOf({ endpoint, region, forcePathStyle }: S3StoreOptions): S3Client {
@@ -55,8 +57,8 @@ export function clientOf({ endpoint, region, forcePathStyle }: S3StoreOptions): 
     forcePathStyle,
     maxAttempts,
     requestHandler: { connectionTimeout, requestTimeout, throwOnRequestTimeout: true },
-    // What is put is read back and compared whole; services that do not know the client's own
-    // checksums store their framing as data.
+    // Every object is read back and compared anyway, and services that do not support the client's
+    // checksums store the checksum framing as data.
     requestChecksumCalculation: 'WHEN_REQUIRED',
     responseChecksumValidation: 'WHEN_REQUIRED',
   });
@@ -74,15 +76,18 @@ function failureText(what: string, { bucket, endpoint }: S3StoreOptions, cause: 
   );
 }
 
-/** Asks with a limit of time, which covers the content of an answer: the client's own do not. */
+/**
+ * Runs requests with a timeout that covers the response body, which the client's own timeouts do
+ * not.
+ */
 export function limited(o: S3StoreOptions) {
   const { clock = realClock, limitMs = objectMs } = o;
   // AbortSignal.any would leave an entry in a long-lived signal for every request.
   const running = new Set<AbortController>();
   let isClosed = false;
-  const asked = async <T>(
+  const runRequest = async <T>(
     what: string,
-    answer: (options: { readonly abortSignal: AbortSignal }) => Promise<T>,
+    answer: (sendOptions: { readonly abortSignal: AbortSignal }) => Promise<T>,
   ): Promise<T> => {
     const request = new AbortController();
     running.add(request);
@@ -104,22 +109,22 @@ export function limited(o: S3StoreOptions) {
     isClosed = true;
     for (const request of running) request.abort();
   };
-  return { asked, close };
+  return { runRequest, close };
 }
 
 export function s3Store(o: S3StoreOptions): ObjectStore {
   const { bucket: Bucket, prefix, pageMax: MaxKeys } = o;
   const client = clientOf(o);
-  const { asked, close } = limited(o);
+  const { runRequest, close } = limited(o);
   return {
     async put(name, bytes) {
       const put = putCommand(Bucket, prefix + name, bytes);
-      await asked(`putting ${name}`, (options) => client.send(put, options));
+      await runRequest(`putting ${name}`, (sendOptions) => client.send(put, sendOptions));
     },
     get(name) {
       const get = new GetObjectCommand({ Bucket, Key: prefix + name });
-      return asked(`getting ${name}`, (options) =>
-        client.send(get, options).then(
+      return runRequest(`getting ${name}`, (sendOptions) =>
+        client.send(get, sendOptions).then(
           async ({ Body }) => {
             const bytes = await Body?.transformToByteArray();
             return bytes && Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
@@ -141,12 +146,12 @@ export function s3Store(o: S3StoreOptions): ObjectStore {
           ...(MaxKeys !== undefined && { MaxKeys }),
           ...(ContinuationToken !== undefined && { ContinuationToken }),
         });
-        const { Contents = [], NextContinuationToken } = await asked(
+        const { Contents = [], NextContinuationToken } = await runRequest(
           `listing ${begin}`,
-          (options) => client.send(page, options),
+          (sendOptions) => client.send(page, sendOptions),
         );
         const given = Contents.flatMap(({ Key }) => Key?.slice(prefix.length) ?? []);
-        // A service may take no notice of where it is to start.
+        // Some services ignore `StartAfter`.
         names.push(...given.filter((name) => name > after));
         ContinuationToken = NextContinuationToken;
         more = NextContinuationToken !== undefined && names.length < max;
@@ -155,7 +160,7 @@ export function s3Store(o: S3StoreOptions): ObjectStore {
     },
     async delete(name) {
       const remove = new DeleteObjectCommand({ Bucket, Key: prefix + name });
-      await asked(`deleting ${name}`, (options) => client.send(remove, options));
+      await runRequest(`deleting ${name}`, (sendOptions) => client.send(remove, sendOptions));
     },
     close() {
       close();

@@ -1,21 +1,23 @@
 /**
- * An object store that is watched: one that neither does what it was asked to nor fails, as a network
- * folder whose server is away, is told all the same. What must hold: nothing is given up here; a late
- * write that nobody waits for any more could undo a newer one.
+ * Wraps an object store to detect requests that neither complete nor fail, as happens on a network
+ * folder whose server is unavailable.
+ *
+ * Invariant: A stalled request is reported but never abandoned, because an abandoned write could
+ * complete later and overwrite a newer one.
  */
 import type { Clock } from '../../world/clock.ts';
 import type { ObjectStore } from './objectStore.ts';
 
-/** For so long a store may be busy with one object. */
+/** A request that takes this long counts as stalled. */
 export const stalledMs = 60_000;
 
 export interface WatchedStore extends ObjectStore {
-  /** Why it counts as failing while it is silent; undefined: it is not. */
+  /** An error that describes the oldest stalled request, or undefined if none is stalled. */
   readonly stalled: Error | undefined;
 }
 
 export function watchedStore(store: ObjectStore, clock: Clock): WatchedStore {
-  /** What is under way, oldest first; as much as its users ask for at once. */
+  /** The requests in flight, oldest first. Their number is bounded by the callers' concurrency. */
   const asked = new Map<symbol, { readonly what: string; readonly sinceMs: number }>();
   const watched = async <T>(what: string, work: () => Promise<T>): Promise<T> => {
     const id = Symbol(what);

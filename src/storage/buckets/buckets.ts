@@ -1,28 +1,37 @@
 /**
- * The buckets that clients name in exports and imports: folders under `buckets/` of the archive's place. What must
- * hold: no name of a bucket or a file leads out of there, whatever keeps the files. Implementations, which pass one
- * shared suite: directoryBuckets.ts, s3Buckets.ts.
+ * The buckets that clients name in exports and imports. Each is a folder under `buckets/` in the
+ * archive's location.
+ *
+ * Invariant: No bucket name or key can escape that folder, whatever the backend is.
+ *
+ * The backends, directoryBuckets.ts and s3Buckets.ts, pass one shared test suite.
  */
 export interface BucketFile {
   readonly key: string;
   readonly bytes: number;
 }
 
-/** Files by their paths under `bucketsFolder`, which have been checked. */
+/**
+ * A backend that stores files by their paths under `bucketsFolder`. The paths are already
+ * validated.
+ */
 export interface BucketFiles {
-  /** Whole or not at all; durable once it returns. */
+  /** Writes a file atomically. It is durable once the call returns. */
   put(path: string, bytes: Uint8Array): Promise<void>;
-  /** Fewer bytes where the file ends before, or is gone. */
+  /** Returns fewer bytes if the file ends early or does not exist. */
   read(path: string, from: number, length: number): Promise<Uint8Array>;
-  /** The files of a bucket whose keys begin so, in any order. */
+  /** Yields the files of a bucket whose keys start with `prefix`, in any order. */
   list(bucket: string, prefix: string): AsyncIterable<BucketFile>;
   close?(): void;
 }
 
-/** No object of the archive itself has a slash in its name. */
+/** This cannot collide with the archive's own objects, whose names contain no slash. */
 export const bucketsFolder = 'buckets';
 
-/** It is of no use to try again. `code`: as AWS tells it of a job that has failed. */
+/**
+ * A permanent failure, which a retry cannot fix. `code` is the failure code that AWS would report
+ * for the job.
+ */
 export class BucketRefused extends Error {
   override readonly name = 'BucketRefused';
   readonly code: string;
@@ -33,21 +42,24 @@ export class BucketRefused extends Error {
   }
 }
 
-/** As AWS has it for one import. */
+/** AWS's limit for one import. */
 const filesMax = 50_000;
 const readBytes = 4 << 20;
-/** File systems take 255, and an unfinished file has a longer name. */
+/** File systems allow 255 bytes, and a temporary file has a longer name than the final one. */
 const nameBytesMax = 200;
-/** S3 takes keys of 1,024 bytes, and the archive's own prefix counts too. */
+/** S3 allows keys of 1,024 bytes, which must include the archive's own prefix. */
 const keyBytesMax = 700;
 
-/** Without capitals: some file systems would take two buckets for one. */
+/**
+ * Returns why a bucket name is invalid, if it is. Upper case is forbidden, because a
+ * case-insensitive file system would confuse two buckets.
+ */
 export const bucketFault = (bucket: string): string | undefined =>
   /^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/.test(bucket)
     ? undefined
     : 'a bucket name must have 3 to 63 lower-case letters, digits, dots and hyphens';
 
-/** Why no key may begin so; undefined: one may. */
+/** Returns why a key prefix is invalid, or undefined if it is valid. */
 export function prefixFault(prefix: string): string | undefined {
   if (Buffer.byteLength(prefix) > keyBytesMax) return `it has more than ${keyBytesMax} bytes`;
   if (/[\p{Cc}\\]/u.test(prefix)) return 'it has a backslash or a control character';
@@ -66,7 +78,7 @@ function pathOf(bucket: string, key: string): string {
   return `${bucket}/${key}`;
 }
 
-/** All throw `BucketRefused` for what will not get better. */
+/** All methods throw `BucketRefused` for permanent failures. */
 export class Buckets {
   readonly #files: BucketFiles;
 
@@ -78,7 +90,7 @@ export class Buckets {
     await this.#files.put(pathOf(bucket, key), bytes);
   }
 
-  /** In the order of their keys. */
+  /** Returns the files in key order. */
   async list(bucket: string, prefix: string): Promise<readonly BucketFile[]> {
     const path = pathOf(bucket, prefix);
     const found: BucketFile[] = [];

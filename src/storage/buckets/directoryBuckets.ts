@@ -1,6 +1,8 @@
 /**
- * Buckets as folders, and their files as they are: an operator reads and writes them with any tool. What must hold:
- * no link within a bucket is followed. A bucket itself may be one.
+ * Stores buckets as folders of plain files, which an operator can read and write with any tool.
+ *
+ * Invariant: Symbolic links inside a bucket are never followed, although the bucket itself may be
+ * one.
  */
 import { lstat, open, opendir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
@@ -9,7 +11,7 @@ import { diskStore } from '../archive/objectStore.ts';
 import { BucketRefused, bucketsFolder } from './buckets.ts';
 import type { BucketFile, BucketFiles } from './buckets.ts';
 
-/** As `diskStore` calls a file until it is whole. */
+/** Matches the temporary files of `diskStore`. */
 const unfinishedName = /\.[0-9a-f]{32}\.new$/;
 const lastingFaults = [
   'EACCES',
@@ -22,7 +24,10 @@ const lastingFaults = [
   'ENAMETOOLONG',
 ];
 
-/** The system's own message would tell clients where the archive is. */
+/**
+ * Converts a permanent error, replacing the system's message, which would reveal the archive's path
+ * to clients.
+ */
 function refusal(error: unknown, path: string): unknown {
   const { code = '' } = error as NodeJS.ErrnoException;
   return lastingFaults.includes(code)
@@ -47,7 +52,7 @@ async function* filesIn(
   for await (const entry of (await opendir(join(bucket, folder)).catch(unlessMissing)) ?? []) {
     const key = folder + entry.name;
     const isWanted = key.startsWith(prefix);
-    // No text leads to it: what is in it would be left out, and nobody told.
+    // No string can name this entry. Fail instead of silently omitting its contents.
     if (isWanted && entry.name.includes('\uFFFD'))
       throw new BucketRefused('S3InvalidKey', `the name ${key} is not in UTF-8: rename it`);
     if (entry.isDirectory() && (isWanted || prefix.startsWith(`${key}/`)))
@@ -69,7 +74,7 @@ async function readPiece(path: string, from: number, length: number): Promise<Ui
   }
 }
 
-/** `directory`: of the archive. */
+/** `directory` is the archive's directory. */
 export function directoryBuckets(directory: string): BucketFiles {
   const root = join(directory, bucketsFolder);
   return {

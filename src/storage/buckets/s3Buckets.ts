@@ -1,6 +1,8 @@
 /**
- * Buckets within the bucket of an archive in S3. What must hold: no other bucket of that service is ever asked for.
- * Like s3Store.ts it is loaded only where a region's config asks for it.
+ * Stores clients' buckets as key prefixes inside the archive's S3 bucket. Like s3Store.ts, this
+ * file is imported only if the region's config uses S3.
+ *
+ * Invariant: No other bucket of the service is ever accessed.
  */
 import { GetObjectCommand, ListObjectsV2Command } from '@aws-sdk/client-s3';
 import { clientOf, limited, putCommand } from '../archive/s3Store.ts';
@@ -26,19 +28,19 @@ export function s3Buckets(o: S3StoreOptions): BucketFiles {
   const { bucket: Bucket, pageMax: MaxKeys } = o;
   const root = `${o.prefix}${bucketsFolder}/`;
   const client = clientOf(o);
-  const { asked, close } = limited(o);
+  const { runRequest, close } = limited(o);
   return {
     async put(path, bytes) {
       const put = putCommand(Bucket, root + path, bytes);
-      await asked(`putting ${path}`, (options) => client.send(put, options)).catch((error: Error) =>
+      await runRequest(`putting ${path}`, (sendOptions) => client.send(put, sendOptions)).catch((error: Error) =>
         refused(error, path),
       );
     },
     read(path, from, length) {
       const Range = `bytes=${from}-${from + length - 1}`;
       const get = new GetObjectCommand({ Bucket, Key: root + path, Range });
-      return asked(`getting ${path}`, async (options) => {
-        const answer = await client.send(get, options).catch(unlessMissing);
+      return runRequest(`getting ${path}`, async (sendOptions) => {
+        const answer = await client.send(get, sendOptions).catch(unlessMissing);
         return (await answer?.Body?.transformToByteArray()) ?? new Uint8Array();
       }).catch((error: Error) => refused(error, path));
     },
@@ -48,7 +50,7 @@ export function s3Buckets(o: S3StoreOptions): BucketFiles {
       do {
         const Prefix = root + path;
         const list = new ListObjectsV2Command({ Bucket, Prefix, MaxKeys, ContinuationToken });
-        const page = await asked(`listing ${path}`, (options) => client.send(list, options)).catch(
+        const page = await runRequest(`listing ${path}`, (sendOptions) => client.send(list, sendOptions)).catch(
           (error: Error) => refused(error, path),
         );
         for (const { Key = '/', Size = 0 } of page.Contents ?? [])

@@ -19,7 +19,10 @@ type Batch = ChainedBatch<Engine, Buffer, Buffer>;
 
 const noValue = Buffer.alloc(0);
 
-/** The number of the latest batch, or 0 if there is none. Throws `ItemsDamaged` if one is missing. */
+/**
+ * Returns the number of the latest batch, or 0 if there is none. Throws `ItemsDamaged` if a batch
+ * is missing.
+ */
 export async function latestBatch(engine: Engine): Promise<number> {
   const keys = await engine
     .keys(receiptRange)
@@ -43,7 +46,7 @@ export class BatchChain {
     this.#latest = latest;
   }
 
-  /** Resolves when the batch is durable. The number of a batch that failed is used again. */
+  /** Resolves when the batch is durable. The number of a failed batch is reused. */
   write(batch: Batch): Promise<void> {
     const written = this.#previous.then(async () => {
       if (this.#latest === 0) batch.put(receiptKey(0), noValue);

@@ -1,28 +1,36 @@
 /**
- * Which items of the store are a group's. A group that split from another one has its items where they
- * were: in the other's space, as far as they have places of its own. What has no place, such as fences,
- * stands under each group's own number. What must hold: no item is two groups'.
+ * Determines which items in the store belong to which group.
+ *
+ * Stored keys start with a number that selects a key space, normally the group's own number. A
+ * split copies nothing: the child's items stay in the parent's space, and an extent records which
+ * range of key hashes the child owns there. Keys without a key hash, such as fences, are always
+ * stored under the group's own number.
+ *
+ * Invariant: No item belongs to two groups.
  */
 import { owns } from '../../protocol/split.ts';
 import { hasPlace, placeOfKey, tablePrefixOf } from '../placement.ts';
 import { itemKey, itemsFrom, itemsUntil, keyOf, latin1Of } from './itemCodec.ts';
 import type { Engine } from './itemStore.ts';
 
-/** Undefined, of a group that never had to do with a split: all that stands under its number. */
+/**
+ * The range of key hashes that a group owns, and the space that stores them. A group that was never
+ * involved in a split has no extent, and owns everything under its number.
+ */
 export interface Extent {
-  /** Under this number stand the items that have places. */
+  /** The number under which the items with a key hash are stored. */
   readonly space: number;
   readonly from: string;
-  /** null: to the end. */
+  /** The exclusive upper bound, or null if there is none. */
   readonly until: string | null;
 }
 
 export const wholeOf = (space: number): Extent => ({ space, from: '', until: null });
 
-/** No group has a greater number. */
+/** Numbers above this one are spare spaces, and never belong to a group. */
 export const sparesAfter = 0x8000_0000;
 
-/** Those of a store; most groups have none. */
+/** The extents of a store's groups. Most groups have none. */
 export class Extents {
   readonly #all = new Map<number, Extent>();
 
@@ -42,15 +50,15 @@ export class Extents {
     this.#all.delete(group);
   }
 
-  /** A number that no group has, and no items stand under. */
+  /** A number that no group uses and under which no items are stored. */
   get spare(): number {
     const used = [...this.#all].flatMap(([group, { space }]) => [group, space]);
     return used.reduce((most, each) => Math.max(most, each), sparesAfter) + 1;
   }
 
   /**
-   * A group that begins where another one has its items still, which split from it before, has its own
-   * elsewhere. `there`: the groups that have begun.
+   * Returns a group's extent. A new group gets a spare space if its own still holds the items of a
+   * child that split from it earlier. `there` contains the groups that already exist.
    */
   of(group: number, there: ReadonlyMap<number, unknown>): Extent | undefined {
     const extent = this.#all.get(group);
@@ -62,18 +70,18 @@ export class Extents {
   }
 }
 
-/** `key`: as latin1. */
+/** Returns whether a latin1 `key` is within the range. A key without a key hash always is. */
 export const isWithin = (places: Pick<Extent, 'from' | 'until'>, key: string): boolean =>
   !hasPlace(key) || owns(places, placeOfKey(key));
 
 const numberOf = (group: number, extent: Extent | undefined, key: string): number =>
   extent !== undefined && extent.space !== group && hasPlace(key) ? extent.space : group;
 
-/** The key under which the store has an item of a group. `key`: as latin1. */
+/** Returns the key under which the store keeps a group's item. `key` is in latin1. */
 export const storedKey = (group: number, extent: Extent | undefined, key: string): Buffer =>
   itemKey(numberOf(group, extent, key), key);
 
-/** Of stored keys. */
+/** A range of stored keys. */
 export interface Segment {
   readonly gte: Buffer;
   readonly lt: Buffer;
@@ -83,16 +91,16 @@ export interface SegmentsAsk {
   readonly group: number;
   readonly extent: Extent | undefined;
   readonly snapshot?: ReturnType<Engine['snapshot']>;
-  /** Keys that are not stored yet. */
+  /** Keys that were written but are not stored yet. */
   readonly written?: Iterable<string>;
   readonly from?: Uint8Array | undefined;
   readonly until?: Uint8Array | undefined;
 }
 
-/** After all keys that begin alike. */
+/** Appended to a prefix, this sorts after all keys with that prefix. */
 const last = '\u00ff';
 
-/** Where the items of a group lie that are wanted, in the order of their keys. */
+/** Returns the ranges of stored keys that hold the requested items of a group, in key order. */
 export async function segmentsOf(engine: Engine, o: SegmentsAsk): Promise<readonly Segment[]> {
   const { group, extent, from, until } = o;
   if (extent === undefined) {
@@ -114,8 +122,8 @@ export async function segmentsOf(engine: Engine, o: SegmentsAsk): Promise<readon
 }
 
 /**
- * Throws where a block of a segment cannot be read. The store passes over such a block, and tells of it only
- * to whoever gets to the end of his range.
+ * Throws if a block in the range is unreadable. LevelDB skips such a block, and reports the error
+ * only to an iterator that reaches the end of its range.
  */
 export async function readThrough(
   engine: Engine,
@@ -125,7 +133,10 @@ export async function readThrough(
   await engine.keys({ gte, lt, ...(snapshot && { snapshot }) }).all();
 }
 
-/** Of all tables and indexes of which the group may have something: they are few. */
+/**
+ * Returns the key prefixes of all tables and indexes in which the group may have items. There are
+ * few of them.
+ */
 async function prefixesOf(
   engine: Engine,
   { group, snapshot, written = [] }: SegmentsAsk,
@@ -140,7 +151,7 @@ async function prefixesOf(
       if (next === undefined) break;
       await readThrough(engine, { gte, lt: next }, snapshot);
       const prefix = tablePrefixOf(latin1Of(keyOf(next)));
-      // Under either number there may be what is another group's.
+      // Either space may also contain keys of another group.
       if (number === (hasPlace(prefix) ? space : group)) found.add(prefix);
       gte = itemKey(number, prefix + last);
     }

@@ -1,6 +1,6 @@
 /**
- * How large a group is, and at which place half of it is. Of a large one the embedded store's own tables tell,
- * about; a small one is read.
+ * Measures a group's size and finds the key hash that splits it in half. A large group is estimated
+ * from LevelDB's table files, and a small one is scanned.
  */
 import {
   hasPlace,
@@ -16,21 +16,27 @@ import type { Engine } from './itemStore.ts';
 
 export interface GroupSize {
   readonly bytes: number;
-  /** The first place after half of its bytes; undefined: all of them have one place. */
+  /**
+   * The key hash that best halves the group's bytes. Undefined if there is no useful split point,
+   * as when all items share one key hash.
+   */
   readonly middle: string | undefined;
 }
 
-/** What was written last is in no table yet: of a larger group that is little. */
+/**
+ * Estimates miss recent writes, which are in no table file yet. For a group larger than this, the
+ * error is small.
+ */
 const usualReadMax = 64 << 20;
 const placesMax = 12;
-/** Less is not worth a group. */
+/** A smaller share of the data does not justify a separate group. */
 const shareMin = 0.1;
 
 interface SizeAsk {
   readonly extent: Extent | undefined;
-  /** Of a smaller group nobody wants to know the middle. */
+  /** The size below which the caller does not need a split point. */
   readonly enough: number;
-  /** A group that has no more in tables is read. */
+  /** A group whose estimated size is at most this is scanned. */
   readonly readMax?: number;
 }
 
@@ -39,7 +45,7 @@ export async function groupSize(
   group: number,
   { extent = wholeOf(group), enough, readMax = usualReadMax }: SizeAsk,
 ): Promise<GroupSize> {
-  // What has no place, such as the records of a stream, would stay after any split.
+  // Keys without a key hash, such as stream records, would stay behind in any split.
   const segments = (await segmentsOf(engine, { group, extent })).filter(({ gte }) =>
     hasPlace(keyOf(gte).toString('latin1')),
   );
@@ -50,7 +56,10 @@ export async function groupSize(
   return { bytes, middle };
 }
 
-/** The engine in memory has no tables. */
+/**
+ * Returns the estimated size of the ranges, or 0 for the in-memory engine, which has no table
+ * files.
+ */
 async function bytesIn(engine: Engine, segments: readonly Segment[]): Promise<number> {
   if (!('approximateSize' in engine)) return 0;
   const sizes = await Promise.all(segments.map(({ gte, lt }) => engine.approximateSize(gte, lt)));
@@ -84,13 +93,15 @@ async function sizeByItems(
   return { bytes, middle: bestOf(cuts) };
 }
 
-/** A place, and how much of all is before it. */
+/** A candidate split point, and the fraction of the data that sorts before it. */
 interface Cut {
   readonly place: string;
   readonly share: number;
 }
 
-/** The one that leaves the halves most alike; undefined: one of them would have next to nothing. */
+/**
+ * Returns the most balanced split point, or undefined if even that leaves one side almost empty.
+ */
 function bestOf(cuts: readonly Cut[]): string | undefined {
   const apart = ({ share }: Cut): number => Math.abs(share - 1 / 2);
   const best = cuts.reduce<Cut | undefined>(
@@ -126,7 +137,8 @@ async function middleOf(
     }
     middle += letters[low]!;
   }
-  // All that one partition key has stands at one place: it goes to one side, or to the other.
+  // All items of one partition key share a key hash and cannot be separated, so try a cut on either
+  // side of it.
   const places = [middle, middle.padEnd(placeLength, letters.at(-1))].filter((place) => {
     return place > extent.from && (extent.until === null || place < extent.until);
   });

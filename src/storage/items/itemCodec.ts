@@ -1,19 +1,25 @@
 /**
- * Items of many groups in one ordered store of bytes. What must hold: a group's items stand together
- * in the order of their keys; a value carries a checksum over group, key and value, so that one that
- * is damaged, or stands in another's place, is never served.
+ * Encodes the items of many groups for one ordered key-value store.
  *
- * Key of an item: 1 (1), group (4, big endian), the item's key. Value: checksum (4), the value.
- * Key of what is known of a group: 0 (1), group (4, big endian). Value: checksum (4), state (1),
- * zeros (3), applied slot (8); of one that had to do with a split (extent.ts) also its space (4), and
- * where its places begin and, after a zero, end.
- * Key of a batch's receipt (batchChain.ts): 2 (1), the batch's number (8, big endian). No value.
+ * Invariants:
+ * - A group's items are contiguous and sorted by key.
+ * - Each value carries a checksum over its group, key and value, so a corrupted or misplaced value
+ *   is never served.
+ *
+ * Records, with sizes in bytes:
+ * - Item. The key is 1 (1), the group (4, big endian) and the item's key. The value is a checksum
+ *   (4) and the item.
+ * - Group metadata. The key is 0 (1) and the group (4, big endian). The value is a checksum (4),
+ *   the state (1), zeros (3) and the applied slot (8). A group with an extent (extent.ts) adds its
+ *   space (4), its first key hash and, if the range has an upper bound, a zero byte and that bound.
+ * - Batch receipt (batchChain.ts). The key is 2 (1) and the batch's number (8, big endian). The
+ *   value is empty.
  */
 import { crc32 } from 'node:zlib';
 import { readCount, writeCount } from '../fileFormat.ts';
 import type { Extent } from './extent.ts';
 
-/** Text stands for its bytes in UTF-8. */
+/** A string represents its UTF-8 bytes. */
 export type ItemValue = Uint8Array | string;
 
 export const bytesOf = (value: ItemValue): Uint8Array =>
@@ -21,7 +27,10 @@ export const bytesOf = (value: ItemValue): Uint8Array =>
 
 const beyondAscii = /[\u0080-\uffff]/;
 
-/** The bytes of a key as a text that is ordered as they are. Most keys are that text already. */
+/**
+ * Converts a key to a latin1 string, which sorts like the key's bytes. ASCII keys need no
+ * conversion.
+ */
 export function latin1Of(key: ItemValue): string {
   if (typeof key === 'string' && !beyondAscii.test(key)) return key;
   const { buffer, byteOffset, length } = bytesOf(key);
@@ -34,12 +43,14 @@ const receiptMark = 2;
 const markBytes = 5;
 const sumBytes = 4;
 
-/** What was read is not what was written; the replica is to be built again. */
+/** The stored data is corrupted, and the replica must be rebuilt. */
 export class ItemsDamaged extends Error {
   override readonly name = 'ItemsDamaged';
 }
 
-/** What the embedded store itself refuses to read is damaged too. */
+/**
+ * Converts LevelDB's own corruption errors to `ItemsDamaged`, and returns other errors unchanged.
+ */
 export function asDamage(error: unknown, where: string): unknown {
   if ((error as { code?: string }).code !== 'LEVEL_CORRUPTION') return error;
   return new ItemsDamaged(`the item store is damaged (detected while ${where})`, { cause: error });
@@ -52,7 +63,7 @@ function marked(mark: number, group: number, rest = 0): Buffer {
   return bytes;
 }
 
-/** `key`: its bytes, or those as latin1. */
+/** `key` is either bytes or their latin1 string. */
 export function itemKey(group: number, key: Uint8Array | string): Buffer {
   const bytes = marked(itemMark, group, key.length);
   if (typeof key === 'string') bytes.write(key, markBytes, 'latin1');
@@ -60,17 +71,17 @@ export function itemKey(group: number, key: Uint8Array | string): Buffer {
   return bytes;
 }
 
-/** The item's own key. */
+/** Strips the tag and the group from a stored key. */
 export const keyOf = (stored: Buffer): Buffer => stored.subarray(markBytes);
 
-/** Before every item of a group, and after. */
+/** `itemsFrom` and `itemsUntil` bound the stored keys of a group's items. */
 export const itemsFrom = (group: number): Buffer => marked(itemMark, group);
 export const itemsUntil = (group: number): Buffer =>
   group === 0xffff_ffff ? Buffer.of(itemMark + 1) : marked(itemMark, group + 1);
 
 /**
- * An empty array whose `buffer` somebody has asked for has no address any more, and `crc32` of none
- * begins again from 0, whatever came before: so nothing is added for it.
+ * An empty value is skipped. Once its `buffer` has been accessed, an empty array has a null
+ * address, for which `crc32` returns 0 regardless of the initial value.
  */
 function sumOf(key: Uint8Array, value: Uint8Array): number {
   const ofKey = crc32(key);
@@ -89,7 +100,7 @@ function sealed(key: Buffer, value: ItemValue): Buffer {
 function opened(key: Buffer, stored: Buffer): Buffer {
   const value = stored.subarray(sumBytes);
   const sum = stored.length < sumBytes ? undefined : stored.readUInt32LE(0);
-  // An empty value that was read before it was written had this sum once: see `sumOf`.
+  // Earlier versions could store checksum 0 for an empty value; see `sumOf`.
   const wasBegunAgain = value.length === 0 && sum === 0;
   if (wasBegunAgain || sum === sumOf(key, value)) return value;
   throw new ItemsDamaged(
@@ -102,7 +113,9 @@ export const sealItem = sealed;
 export const openItem = opened;
 
 interface GroupFacts {
-  /** `partial`: its items are being installed or removed; a restart removes them. */
+  /**
+   * `partial` means that the group's items are being installed or removed. A restart removes them.
+   */
   readonly state: 'live' | 'partial';
   readonly applied: number;
   readonly extent?: Extent | undefined;

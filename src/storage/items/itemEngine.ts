@@ -1,6 +1,8 @@
 /**
- * Opens the embedded store that items are kept in. What must hold: a folder of a newer format, or in
- * use by another process, is refused before anything in it is touched.
+ * Opens the LevelDB database that stores the items.
+ *
+ * Invariant: A folder that has a newer format or is in use by another process is rejected before
+ * anything in it is modified.
  */
 import { ClassicLevel } from 'classic-level';
 import { MemoryLevel } from 'memory-level';
@@ -12,7 +14,7 @@ import { ItemsDamaged } from './itemCodec.ts';
 import type { Engine } from './itemStore.ts';
 import { readWhole, replaceFile } from '../wholeFile.ts';
 
-/** 2: groups may have their items in another one's space, see extent.ts. */
+/** In format 2, a group may store its items in another group's space. See extent.ts. */
 export const itemFormat: FileKind = { magic: 'triaditm', format: 2 };
 const firstFormat: FileKind = { ...itemFormat, format: 1 };
 export const formatName = 'items-format';
@@ -20,12 +22,12 @@ export const formatName = 'items-format';
 const encodings = { keyEncoding: 'buffer', valueEncoding: 'buffer' } as const;
 const tuning = { writeBufferSize: 16 << 20, cacheSize: 32 << 20, maxFileSize: 8 << 20 };
 
-/** Another process has the folder. */
+/** Another process has locked the folder. */
 class StoreInUse extends Error {
   override readonly name = 'StoreInUse';
 }
 
-/** The store does not open for another reason: the disk, or its permissions. */
+/** The store cannot be opened for another reason, such as a disk error or missing permissions. */
 class StoreUnreadable extends Error {
   override readonly name = 'StoreUnreadable';
 }
@@ -40,7 +42,7 @@ function openingFailure(folder: string, { cause, message }: Error): Error {
       because,
     );
   }
-  // A file that the store lists is gone.
+  // "No such file" means that a file in LevelDB's manifest is missing.
   if (code === 'LEVEL_CORRUPTION' || /No such file/.test(why)) {
     return new ItemsDamaged(
       `the item store in ${folder} is damaged: ${why}. Wipe it, and let it rebuild from its peers.`,
@@ -50,7 +52,7 @@ function openingFailure(folder: string, { cause, message }: Error): Error {
   return new StoreUnreadable(`cannot open the item store in ${folder}: ${why}`, because);
 }
 
-/** What is kept nowhere but in memory. */
+/** Opens an in-memory engine. */
 export async function memoryEngine(): Promise<Engine> {
   const level = new MemoryLevel<Buffer, Buffer>({ ...encodings, storeEncoding: 'buffer' });
   await level.open();
@@ -58,7 +60,10 @@ export async function memoryEngine(): Promise<Engine> {
   return Object.assign(level, settled) as unknown as Engine;
 }
 
-/** Whether a store was begun on this disk; throws where it is of a newer format. */
+/**
+ * Returns whether a store was created on this disk. Throws if its format file is damaged or too
+ * new.
+ */
 export async function isBegun(disk: Disk): Promise<boolean> {
   const format = await readWhole(disk, formatName);
   if (format === undefined || hasPrefix(format, itemFormat, formatName))
@@ -80,7 +85,7 @@ async function refuseWithoutCurrent(folder: string): Promise<void> {
   );
 }
 
-/** `folder` is the store's own; its format stands in a file on `disk`, beside it. */
+/** `folder` is LevelDB's own directory. The format file is stored next to it, on `disk`. */
 export async function diskEngine(disk: Disk, folder: string): Promise<Engine> {
   const begun = await isBegun(disk);
   await refuseWithoutCurrent(folder);
@@ -101,5 +106,5 @@ async function writeFormat(disk: Disk, kind: FileKind): Promise<void> {
   await disk.syncFolder();
 }
 
-/** Earlier programs refuse the store from now on. */
+/** Upgrades the format file, after which earlier versions refuse to open the store. */
 export const widen = (disk: Disk): Promise<void> => writeFormat(disk, itemFormat);

@@ -1,6 +1,8 @@
 /**
- * One group's items at one slot, for copying, scanning and comparing: what is stored, under what
- * was applied and is not stored yet. What must hold: it stays as it was when it was taken.
+ * A read-only view of one group's items at one slot, for copying, scanning and comparing. It
+ * overlays the applied but uncommitted writes on a LevelDB snapshot.
+ *
+ * Invariant: Later writes do not affect the view.
  */
 import { createHash } from 'node:crypto';
 import { isAtPlace } from '../placement.ts';
@@ -21,18 +23,18 @@ export interface ItemChecksum {
   readonly bytes: number;
 }
 
-/** Which items: `from` is the first key that counts, `until` the first that does not. */
+/** A range of keys. `from` is inclusive and `until` is exclusive. */
 interface ItemRange {
   readonly from?: Uint8Array;
   readonly until?: Uint8Array;
   readonly reverse?: boolean;
-  /** So many are wanted, most likely: no more are read ahead. */
+  /** The number of items that the caller expects to need, which limits read-ahead. */
   readonly atOnce?: number;
 }
 
 type Writes = ReadonlyMap<string, ItemValue | undefined>;
 
-/** Read ahead from the disk at once; what is read at once is also dealt with in one go. */
+/** Limits one read from disk, and therefore also the work done without yielding. */
 const readBytesMax = 256 << 10;
 const readItemsMax = 1_000;
 
@@ -52,7 +54,7 @@ export class ItemSnapshot {
       readonly extent?: Extent | undefined;
       readonly slot: number;
       readonly layers: readonly (Writes | undefined)[];
-      /** Only keys whose place begins so will be read. */
+      /** If set, the caller will read only keys whose key hash starts with this prefix. */
       readonly place?: string | undefined;
       readonly onClose?: () => void;
     },
@@ -70,7 +72,7 @@ export class ItemSnapshot {
       });
   }
 
-  /** One item; throws where it is damaged. */
+  /** Reads one item, and throws if it is damaged. */
   async get(key: Uint8Array): Promise<Uint8Array | undefined> {
     const text = latin1Of(key);
     if (this.#writes.has(text)) {
@@ -87,7 +89,7 @@ export class ItemSnapshot {
     }
   }
 
-  /** In the order of their keys, or against it; throws where one is damaged. */
+  /** Yields the items in key order or in reverse, and throws if one is damaged. */
   async *items(range: ItemRange = {}): AsyncGenerator<Item> {
     for await (const batch of this.batches(range)) for (const item of batch) yield item;
   }
@@ -99,8 +101,8 @@ export class ItemSnapshot {
   }
 
   /**
-   * The same, as many together as one look at the disk brings. Each is to be gone through before the next.
-   * Who stops before the end, and relies on what he has read, calls `confirm`.
+   * Like `items`, but yields one batch per disk read. The caller must consume each batch before
+   * requesting the next. A caller that stops early and relies on the result must call `confirm`.
    */
   async *batches(range: ItemRange = {}): AsyncGenerator<Iterable<Item>> {
     const { reverse = false, atOnce = readItemsMax } = range;
@@ -123,7 +125,7 @@ export class ItemSnapshot {
     }
   }
 
-  /** Throws where something is missing in what was read of a range: see `readThrough`. */
+  /** Throws if a read of this range may have skipped a damaged block. See `readThrough`. */
   async confirm(range: ItemRange): Promise<void> {
     try {
       for (const segment of await this.#segments(range))
@@ -133,7 +135,7 @@ export class ItemSnapshot {
     }
   }
 
-  /** Of all items, in their order; throws where one is damaged. */
+  /** Computes a checksum over all items in key order, and throws if one is damaged. */
   async checksum(): Promise<ItemChecksum> {
     const hash = createHash('sha256');
     const lengths = Buffer.alloc(8);
@@ -151,7 +153,8 @@ export class ItemSnapshot {
   #writtenWithin(gte: Buffer, lt: Buffer): Written[] {
     const written: Written[] = [];
     if (this.#writes.size === 0) return written;
-    // A busy group has thousands, and a range wants few: most are passed over without making their bytes.
+    // A busy group has thousands of pending writes and a range needs few, so filter them as strings
+    // before encoding any keys.
     const [from, until] = [latin1Of(keyOf(gte)), latin1Of(keyOf(lt))];
     for (const [text, value] of this.#writes) {
       if (text < from || (until !== '' && text >= until)) continue;

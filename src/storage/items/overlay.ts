@@ -1,6 +1,9 @@
 /**
- * Writes that are not stored yet, laid over the items that are, as these are read. What must hold: of
- * a key that both have the write counts, and the order is that in which the store is read.
+ * Merges uncommitted writes into the stored items during a scan.
+ *
+ * Invariants:
+ * - An uncommitted write takes precedence over a stored item with the same key.
+ * - Items are yielded in the order of the scan.
  */
 import { bytesOf, keyOf, openItem } from './itemCodec.ts';
 import type { ItemValue } from './itemCodec.ts';
@@ -11,9 +14,9 @@ export interface Item {
 }
 
 export interface Written {
-  /** Its key in the store. */
+  /** The key as it is encoded in the store. */
   readonly stored: Buffer;
-  /** Undefined: it is deleted. */
+  /** Undefined for a delete. */
   readonly value: ItemValue | undefined;
 }
 
@@ -27,7 +30,9 @@ export class Overlay {
     this.#written = written.toSorted((a, b) => this.#order * Buffer.compare(a.stored, b.stored));
   }
 
-  /** The items up to the last of the next entries of the store; throws where one is damaged. */
+  /**
+   * Yields the merged items up to the last of these stored entries. Throws if an entry is damaged.
+   */
   *over(entries: readonly (readonly [Buffer, Buffer])[]): Generator<Item> {
     for (const [stored, value] of entries) {
       let isReplaced = false;
@@ -42,7 +47,7 @@ export class Overlay {
     }
   }
 
-  /** Those after the last entry of the store. */
+  /** Yields the writes that come after the last stored entry. */
   *rest(): Generator<Item> {
     for (const { stored, value } of this.#written.slice(this.#next))
       if (value !== undefined) yield { key: keyOf(stored), value: bytesOf(value) };

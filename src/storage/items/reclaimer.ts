@@ -1,7 +1,8 @@
 /**
- * Frees the disk space of deleted items. LevelDB only writes tombstones, and compacts when new data arrives, so a
- * range that is no longer written would keep its space forever. Compaction changes no contents, so nothing here has
- * to survive a crash: after a start, the ranges that belong to no group are compacted again.
+ * Frees the disk space of deleted items. LevelDB only writes tombstones, and compacts when new data
+ * arrives, so a range that is no longer written would keep its space forever. Compaction changes no
+ * contents, so nothing here has to survive a crash: after a restart, the ranges that belong to no
+ * group are compacted again.
  */
 import { hasPlace, tablePrefixOf } from '../placement.ts';
 import type { Segment } from './extent.ts';
@@ -20,7 +21,10 @@ import type { Engine } from './itemStore.ts';
 
 /** A smaller range is not worth rewriting the files around it. */
 const rangeBytesMin = 32 << 10;
-/** A table with live items is compacted once this much of it is deleted, and this share. */
+/**
+ * A table with live items is compacted once its deleted data reaches both this size and this
+ * fraction.
+ */
 const deletedBytesMin = 4 << 20;
 const deletedShareMin = 1 / 5;
 /** Of the deletes in one commit, at most this many are looked up to estimate their size. */
@@ -44,7 +48,7 @@ function tableOf(stored: Buffer): Segment {
   return { gte: itemKey(number, prefix), lt: itemKey(number, `${prefix}\u00ff`) };
 }
 
-/** A key halfway between two others, or undefined if they are too close. */
+/** Returns a key halfway through the range, or undefined if its bounds are too close. */
 function middleOf({ gte, lt }: Segment): Buffer | undefined {
   const numberOf = (key: Buffer): bigint =>
     BigInt(`0x${Buffer.concat([key], sliceKeyBytes).toString('hex')}`);
@@ -55,10 +59,10 @@ function middleOf({ gte, lt }: Segment): Buffer | undefined {
 
 export class Reclaimer {
   readonly #engine: Engine;
-  /** False for engines in memory, which free what is deleted at once. */
+  /** False for in-memory engines, which free deleted data immediately. */
   readonly #hasFiles: boolean;
   #removed: Segment[] = [];
-  /** By the first key of each range, as latin1. */
+  /** Estimates of deleted data, keyed by the first key of each range as latin1. */
   readonly #deleted = new Map<string, Deleted>();
   readonly #snapshots = new Set<object>();
   /** The snapshots that a pass waits for, and how to resume it. */
@@ -70,7 +74,10 @@ export class Reclaimer {
     this.#hasFiles = 'approximateSize' in engine;
   }
 
-  /** After a start. `used`: the numbers under which any group has items. */
+  /**
+   * Queues the ranges that belong to no group. Call it at startup, with the numbers under which any
+   * group stores items.
+   */
   async findUnused(used: Iterable<number>): Promise<void> {
     if (!this.#hasFiles) return;
     let gte = itemsFrom(0);
@@ -82,7 +89,7 @@ export class Reclaimer {
     }
   }
 
-  /** All keys of a range were deleted. */
+  /** Records that all keys of a range were deleted. */
   removed(segment: Segment): void {
     if (!this.#hasFiles) return;
     this.#removed.push(segment);
@@ -90,7 +97,7 @@ export class Reclaimer {
       if (gte.compare(segment.gte) >= 0 && gte.compare(segment.lt) < 0) this.#deleted.delete(name);
   }
 
-  /** These stored keys are about to be deleted. */
+  /** Records that these stored keys are about to be deleted. */
   deleting(keys: readonly Buffer[]): void {
     if (!this.#hasFiles) return;
     const stride = Math.ceil(keys.length / samplesMax);
@@ -113,7 +120,7 @@ export class Reclaimer {
     }
   }
 
-  /** A snapshot was opened. Returns what to call when it is closed. */
+  /** Registers an open snapshot, and returns the function to call when it is closed. */
   opened(): () => void {
     const snapshot = {};
     this.#snapshots.add(snapshot);
@@ -125,9 +132,11 @@ export class Reclaimer {
   }
 
   /**
-   * Compacts the ranges that are worth it; one pass at a time. Returns whether there were any.
+   * Compacts the ranges that have enough deleted data, and returns whether there were any. Calls
+   * must not overlap.
    *
-   * @param isUrgent - The disk is low on space, so a small share of a large table is worth it too.
+   * @param isUrgent - The disk is low on space, so even a small fraction of a large table is
+   * compacted.
    */
   async pass(isUrgent: boolean): Promise<boolean> {
     const ranges = [...this.#removed.splice(0), ...(await this.#takeDeleted(isUrgent))];
@@ -149,7 +158,10 @@ export class Reclaimer {
     return taken;
   }
 
-  /** A compaction keeps whatever an open snapshot can still read. */
+  /**
+   * Waits for the currently open snapshots to close, because a compaction keeps everything that
+   * they can read.
+   */
   async #olderSnapshots(): Promise<void> {
     if (this.#snapshots.size === 0 || this.#isClosed) return;
     const snapshots = new Set(this.#snapshots);
@@ -158,9 +170,9 @@ export class Reclaimer {
   }
 
   /**
-   * The write buffer may become a file at the deepest level, holding both items and their tombstones, and LevelDB
-   * rewrites such a file only to merge a newer one into it. Each of them starts with group facts, so a tombstone
-   * among those forces the merge.
+   * The write buffer may become a file at the deepest level, holding both items and their
+   * tombstones, and LevelDB rewrites such a file only to merge a newer one into it. Every such file
+   * starts with group metadata, so a tombstone in that range forces the merge.
    */
   async #flush(): Promise<void> {
     await this.#engine.compactRange(afterAll, afterAll);
@@ -181,7 +193,7 @@ export class Reclaimer {
     return this.#isClosed ? 0 : this.#engine.approximateSize(gte, lt);
   }
 
-  /** A pass that is running ends after its current slice. */
+  /** A running pass stops after its current slice. */
   close(): void {
     this.#isClosed = true;
     this.#awaited?.resume();

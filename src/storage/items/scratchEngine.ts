@@ -1,4 +1,4 @@
-/** An item store for one piece of work, in a temporary folder. */
+/** A temporary item store for a single task. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,11 +8,14 @@ import type { Engine } from './itemStore.ts';
 
 export interface Scratch {
   readonly engine: Engine;
-  /** Nothing of it is left. */
+  /** Closes the store and deletes its folder. */
   readonly close: () => Promise<void>;
 }
 
-/** `name`: of the work, for whoever finds the folder of a process that was killed. */
+/**
+ * `name` identifies the task in the folder's name, in case a killed process leaves the folder
+ * behind.
+ */
 export async function scratchEngine(name: string): Promise<Scratch> {
   const folder = await mkdtemp(join(tmpdir(), `triad-${name}-`));
   const remove = (): Promise<void> => rm(folder, { recursive: true, force: true });

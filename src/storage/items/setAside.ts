@@ -1,7 +1,9 @@
 /**
  * Sets aside an item store that does not open, has lost a batch, or has a damaged table. The node
- * starts an empty store and rebuilds its replicas. Invariant: nothing of the old store is deleted
- * before other nodes are known to hold all of it.
+ * starts an empty store and rebuilds its replicas.
+ *
+ * Invariant: Nothing in the old store is deleted until other nodes are known to hold all of its
+ * data.
  */
 import { basename, join } from 'node:path';
 import type { Clock } from '../../world/clock.ts';
@@ -16,7 +18,10 @@ import type { Engine } from './itemStore.ts';
 import { countStart, isUnusable } from './suddenEnds.ts';
 import { damagedTables } from './tableCheck.ts';
 
-/** Stands in a node's folder whose item store takes no writes any more: see `openItems`. */
+/**
+ * This marker file in a node's folder says that its item store no longer accepts writes. See
+ * `openItems`.
+ */
 const markName = 'items-damaged';
 const asidePrefix = 'items.aside-';
 /**
@@ -25,19 +30,19 @@ const asidePrefix = 'items.aside-';
  */
 const reportName = 'damaged-tables';
 
-/** The next start sets the store aside. */
+/** Marks the store, so that the next start sets it aside. */
 export async function markDamaged(disk: Disk): Promise<void> {
   await replaceFile(disk, markName, Buffer.alloc(0));
   await disk.syncFolder();
 }
 
-/** Opens the item store, or another one in the place of one that is damaged as a whole. */
+/** Opens the item store. If it is unusable, sets it aside and opens an empty one. */
 export async function openItems(disk: Disk, folder: string, clock: Clock): Promise<Engine> {
-  // What is refused is not touched.
+  // Reject a newer format before modifying anything.
   await isBegun(disk).catch(damagedOnly);
   const isMarked = (await disk.list()).includes(markName);
-  // Before `countStart`, whose timer a large store would use up, and before `isUnusable`, which
-  // rewrites the tables with new checksums.
+  // Check the tables before `countStart`, whose timer a large store would use up, and before
+  // `isUnusable`, which rewrites the tables with new checksums.
   const tables = await checkTables(folder).catch((error: unknown) => {
     // A marked store is set aside anyway, and is read only for the report.
     if (isMarked) return { damaged: [], isAccepted: false };
@@ -60,7 +65,7 @@ function damagedOnly(error: unknown): void {
 
 interface TableCheck {
   readonly damaged: readonly string[];
-  /** No table is damaged, except those that an operator has accepted. */
+  /** True if no table is damaged, apart from those that an operator has accepted. */
   readonly isAccepted: boolean;
 }
 
@@ -88,7 +93,7 @@ async function checkTables(folder: string): Promise<TableCheck> {
   return { damaged, isAccepted: damaged.every((name) => reported.includes(name)) };
 }
 
-/** Checks that no batch is missing and that the groups' facts are intact. */
+/** Opens the store, and checks that no batch is missing and that the groups' metadata is intact. */
 async function readable(disk: Disk, folder: string): Promise<Engine> {
   const engine = await diskEngine(disk, folder);
   try {
@@ -105,7 +110,8 @@ async function readable(disk: Disk, folder: string): Promise<Engine> {
 
 async function setAside(disk: Disk, folder: string, damaged: readonly string[]): Promise<void> {
   const names = await disk.list();
-  // Of several the first may have been removed already.
+  // Use the highest number instead of the count, because older stores may have been removed
+  // already.
   const taken = Math.max(0, ...names.map((name) => Number(name.split(asidePrefix)[1] ?? 0)));
   const store = basename(folder);
   const aside = `${asidePrefix}${taken + 1}`;
@@ -117,12 +123,15 @@ async function setAside(disk: Disk, folder: string, damaged: readonly string[]):
   await replaceFile(await realDisk(join(folder, '..', aside)), reportName, report);
 }
 
-/** The stores that were set aside. */
+/** Returns the folder names of the stores that were set aside. */
 export async function asides(disk: Disk): Promise<readonly string[]> {
   return (await disk.list()).filter((name) => name.startsWith(asidePrefix));
 }
 
-/** All that they held is held by others, and was built anew here. `folder`: of the item store. */
+/**
+ * Deletes the stores that were set aside. Call it only when other nodes hold all their data and it
+ * has been rebuilt here. `folder` is the active item store's folder.
+ */
 export async function dropAsides(disk: Disk, folder: string): Promise<void> {
   for (const name of await asides(disk)) await removeFolder(join(folder, '..', name));
 }

@@ -1,15 +1,18 @@
-/** Why an item store takes nothing more, from what the embedded store says. */
-/** The store takes nothing more; nothing is tried again. */
+/** Classifies the LevelDB errors that stop an item store. */
+/** The store accepts no more writes, and does not retry. */
 export class StoreStopped extends Error {
   override readonly name: string = 'StoreStopped';
 }
 
-/** The disk is full: what is applied can be read, and takes no more until the store is opened again. */
+/**
+ * The disk is full. Applied writes can still be read, but the store accepts no more until it is
+ * reopened.
+ */
 export class StoreFull extends StoreStopped {
   override readonly name = 'StoreFull';
 }
 
-/** Tables that it has to rewrite cannot be read: it takes nothing more, whenever it is opened. */
+/** Compaction cannot read the tables that it must rewrite. Reopening the store does not help. */
 export class StoreDamaged extends StoreStopped {
   override readonly name = 'StoreDamaged';
 }

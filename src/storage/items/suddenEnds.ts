@@ -1,8 +1,10 @@
 /**
- * How often the node has ended suddenly, soon after its start, in a row. LevelDB aborts the process
- * where a damaged table makes it write what is out of order, and does so again at every start. What must
- * hold: a store is taken for damaged only where it ends a process that does nothing but open and rewrite
- * it, so that no other fault of a program costs a node its items.
+ * Detects a crash loop that a damaged item store causes, by counting consecutive crashes soon after
+ * startup. LevelDB aborts the process if a damaged table makes it write keys out of order, and does
+ * so again at every start.
+ *
+ * Invariant: A store is declared damaged only if it also fails in a child process that does nothing
+ * but open and compact it, so that an unrelated bug never costs a node its items.
  */
 import { createRequire } from 'node:module';
 import type { Clock } from '../../world/clock.ts';
@@ -11,9 +13,9 @@ import { tryApart } from '../../world/trial.ts';
 import { readWhole, replaceFile } from '../wholeFile.ts';
 
 const countName = 'items-opened';
-/** After so long a start has done well. */
+/** A start counts as successful after this much uptime. */
 const wellMs = 60_000;
-/** To rewrite a store takes its time: it is tried after so many ends, and after as many more. */
+/** Compacting a store is slow, so it is probed only at multiples of this many crashes. */
 const triedAfter = 3;
 const corrupt = 9;
 
@@ -25,13 +27,15 @@ const script = `
   const isCorrupt = (error) => /Corruption/.test(error.message + error.cause) || error.code === 'LEVEL_CORRUPTION';
   level.open()
     .then(() => level.compactRange(Buffer.of(0), Buffer.of(255)))
-    // Where rewriting failed, this tells.
+    // If the compaction failed, this write reports the error.
     .then(() => level.del(Buffer.of(255)))
     .then(() => level.close())
     .catch((error) => process.exit(isCorrupt(error) ? ${corrupt} : 0));
 `;
 
-/** Whether opening and rewriting the store ends a process, or fails for damage. */
+/**
+ * Returns whether opening and compacting the store crashes a child process or reports corruption.
+ */
 export async function isUnusable(folder: string): Promise<boolean> {
   const library = createRequire(import.meta.url).resolve('classic-level');
   const { code, signal } = await tryApart(script, [library, folder]);
@@ -39,13 +43,13 @@ export async function isUnusable(folder: string): Promise<boolean> {
 }
 
 export interface Start {
-  /** The store is to be tried before it is opened. */
+  /** Whether the store should be probed in a child process before it is opened. */
   readonly isSuspect: boolean;
-  /** The node ends as it should. */
+  /** Resets the crash count. Call it on a clean shutdown. */
   readonly ended: () => Promise<void>;
 }
 
-/** A start is counted until it has done well. */
+/** Counts this start as a crash until the node has run long enough or shuts down cleanly. */
 export async function countStart(disk: Disk, clock: Clock): Promise<Start> {
   const before = (await readWhole(disk, countName))?.[0] ?? 0;
   await replaceFile(disk, countName, Buffer.of(Math.min(255, before + 1)));
@@ -56,7 +60,7 @@ export async function countStart(disk: Disk, clock: Clock): Promise<Start> {
     isCounted = false;
     await disk.remove(countName);
   };
-  // Where the disk takes nothing, the next start is counted on.
+  // If the disk rejects the removal, the next start continues the count.
   const timer = clock.after(wellMs, () => void ended().catch(() => undefined));
   return { isSuspect: before > 0 && before % triedAfter === 0, ended };
 }

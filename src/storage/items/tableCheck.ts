@@ -30,7 +30,7 @@ const readAttemptsMax = 3;
 
 type Reader = (name: string) => Promise<Buffer | undefined>;
 
-/** Throws a `RangeError` where the bytes end too early. */
+/** Reads a buffer sequentially, and throws a `RangeError` at a premature end. */
 class Cursor {
   readonly #bytes: Buffer;
   #at = 0;
@@ -69,7 +69,10 @@ function maskedCrc(bytes: Uint8Array): number {
   return (((crc >>> 15) | (crc << 17)) + 0xa282_ead8) >>> 0;
 }
 
-/** The records up to the first bad one. LevelDB ignores a torn tail too, and refuses other damage. */
+/**
+ * Yields the records up to the first bad one. LevelDB also ignores a torn tail, and rejects other
+ * damage.
+ */
 function* recordsOf(manifest: Buffer): Generator<Buffer> {
   let fragments: Buffer[] = [];
   for (let start = 0; start < manifest.length; start += logBlockBytes) {
@@ -87,7 +90,9 @@ function* recordsOf(manifest: Buffer): Generator<Buffer> {
   }
 }
 
-/** The names of the tables in use. A crash can leave others behind, unfinished or unsynced. */
+/**
+ * Returns the names of the tables in use. A crash can leave others behind, unfinished or unsynced.
+ */
 async function liveTables(read: Reader): Promise<ReadonlySet<string>> {
   const current = (await read('CURRENT'))?.toString() ?? '';
   const name = /^(MANIFEST-\d+)\n$/.exec(current)?.[1];
@@ -105,7 +110,7 @@ async function liveTables(read: Reader): Promise<ReadonlySet<string>> {
       else if (tag === editTag.deletedFile) live.delete(tableName(edit.varint()));
       else if (tag === editTag.newFile) {
         live.add(tableName(edit.varint()));
-        // Its size, smallest key and largest key.
+        // Skip the table's size, smallest key and largest key.
         edit.varint();
         edit.take(edit.varint());
         edit.take(edit.varint());
@@ -151,7 +156,7 @@ function isBlockIntact(table: Buffer, { offset, size }: BlockHandle): boolean {
   return maskedCrc(table.subarray(offset, sumAt)) === table.readUInt32LE(sumAt);
 }
 
-/** Whether an index block is intact, and so is every block that it lists. */
+/** Returns whether an index block and every block that it lists are intact. */
 function isIndexIntact(table: Buffer, index: BlockHandle): boolean {
   if (!isBlockIntact(table, index)) return false;
   const end = index.offset + index.size;

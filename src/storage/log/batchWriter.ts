@@ -1,6 +1,10 @@
 /**
- * Entries as the bytes of one write. What must hold: each is compared with its maker's checksum
- * before it is copied, and its record tells what the log last wrote, and last wrote of its group.
+ * Encodes a batch of log entries as the bytes of one write.
+ *
+ * Invariants:
+ * - Each entry is verified against its original checksum before it is copied.
+ * - Each record identifies both the preceding record of the log and the preceding record of its
+ *   group.
  */
 import { refuse, submit, write } from '../../protocol/wal.ts';
 import type { State } from '../../protocol/wal.ts';
@@ -21,7 +25,7 @@ export interface BatchEntry {
 }
 
 export class BatchWriter {
-  /** Of each group the position of its last record. */
+  /** The position of each group's last record. */
   readonly #lastOf: Map<number, number>;
   #before: Owner;
   #previous: number;
@@ -32,7 +36,9 @@ export class BatchWriter {
     this.#previous = chain.previous?.sum ?? 0;
   }
 
-  /** The batch as bytes of a segment, and the log's state after it; throws on damage in memory. */
+  /**
+   * Returns the batch's bytes and the log's next state. Throws if an entry was corrupted in memory.
+   */
   encode(
     batch: readonly BatchEntry[],
     { listed, slots }: SegmentFacts,
@@ -43,7 +49,8 @@ export class BatchWriter {
     const bytes = Buffer.allocUnsafe(length);
     let offset = 0;
     for (const { owner, body, sum } of batch) {
-      // An entry is submitted where it is written: what waits for its batch waits in the log's file.
+      // An entry is submitted to the protocol only now, because `LogFile` holds the queue of
+      // pending entries.
       const submitted = submit(state, { entry: { body, sum } }, limits);
       const computed = { sum: checksum(body) };
       const step =
@@ -54,7 +61,7 @@ export class BatchWriter {
           `entry ${output.position} was damaged in memory before it was written`,
         );
       if (step === undefined || output?.kind !== 'persist')
-        throw new Error('batchWriter: a log that is up writes or refuses every entry');
+        throw new Error('batchWriter: a running log must either write or refuse each entry');
       const { kind, group, slot } = owner;
       const { position, through } = output.record;
       const back = position - (this.#lastOf.get(group) ?? position);

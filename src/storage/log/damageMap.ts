@@ -1,19 +1,26 @@
 /**
- * What of a log is damaged, and which groups that concerns. What must hold: a group is in quarantine
- * if an entry of it is damaged, or may be: where a lost record names no owner, and none that follows
- * it does, every group without a later record is suspected.
+ * Tracks the damaged positions of a log, and the groups that they affect.
+ *
+ * Invariant: A group is quarantined if one of its entries is or may be damaged. If neither a lost
+ * record nor its successors identify its owner, every group without a later record is suspected.
  */
 import type { Damage } from './log.ts';
 
 export class DamageMap {
   readonly #open = new Map<number, Damage>();
-  /** Of each group the position that its last record is known to have. */
+  /**
+   * The position of each group's last known record. Damage of unknown ownership before it cannot
+   * belong to that group.
+   */
   readonly #clearedTo: ReadonlyMap<number, number>;
   readonly #begun = new Map<number, number>();
   #listed: readonly Damage[] | undefined;
   #known = new Set<number>();
   #unknownTo = 0;
-  /** The groups that went on in doubt, and where. */
+  /**
+   * The groups that resumed in doubt, meaning that they may have lost entries, and the positions at
+   * which they resumed.
+   */
   readonly #doubts: Map<number, number>;
 
   constructor(
@@ -27,16 +34,17 @@ export class DamageMap {
     this.#count();
   }
 
-  /** In order of their positions. */
+  /** The unrepaired damage, ordered by position. */
   get list(): readonly Damage[] {
     this.#listed ??= [...this.#open.values()].sort((a, b) => a.position - b.position);
     return this.#listed;
   }
 
   /**
-   * The first that keeps its segment in the log. A record that names no owner does not: those groups
-   * do that may have lost it, until they are up again, and nobody else will ever tell of it. Of a group that
-   * has lost all its records nothing is known from then on: see `hasLostUnknown` in node/disk/nodeStorage.ts.
+   * The first damaged position that prevents its segment from being truncated. A record of unknown
+   * ownership does not: the suspected groups retain the segment themselves until they are up again,
+   * and no other group will ever claim the record. After that, nothing is known about a group that
+   * lost all its records; see `hasLostUnknownRecords` in src/services/node/disk/nodeStorage.ts.
    */
   get firstKept(): number | undefined {
     return this.list.find(({ group }) => group !== undefined)?.position;
@@ -46,12 +54,12 @@ export class DamageMap {
     return this.#open.get(position);
   }
 
-  /** Whether nothing is damaged, and no group is in doubt. */
+  /** Whether nothing is damaged and no group is in doubt. */
   get isEmpty(): boolean {
     return this.#open.size === 0 && this.#doubts.size === 0;
   }
 
-  /** The groups whose damage it is for certain, and those in doubt. */
+  /** The groups that certainly own a damaged record, and those in doubt. */
   get named(): readonly number[] {
     return [...this.#known, ...this.#doubts.keys()];
   }
@@ -66,16 +74,20 @@ export class DamageMap {
     return Math.max(this.#clearedTo.get(group) ?? 0, this.#begun.get(group) ?? 0);
   }
 
-  /** Whether all that concerns the group, or may, may never have been durable. */
+  /**
+   * Returns whether all damage that may affect the group is torn, meaning that it may never have
+   * been durable.
+   */
   isTorn(group: number): boolean {
-    // What a lost record of the group told of the one before it nobody knows.
+    // If one of the group's records is lost, so is its back pointer, and earlier damage cannot be
+    // ruled out.
     const cleared = this.#known.has(group) ? 0 : this.#clearedOf(group);
     return this.list.every(({ position, reason, group: owner }) => {
       return reason === 'torn' || (owner === undefined ? position < cleared : owner !== group);
     });
   }
 
-  /** Where the group went on in doubt. */
+  /** Returns the position at which the group resumed in doubt, if it did. */
   doubtOf(group: number): number | undefined {
     return this.#doubts.get(group);
   }
@@ -89,7 +101,7 @@ export class DamageMap {
     this.#count();
   }
 
-  /** The group began again at a position. */
+  /** Records that the group restarted at position `at`, which clears its earlier damage. */
   begun(group: number, at: number): void {
     this.#doubts.delete(group);
     this.#begun.set(group, at);
@@ -99,7 +111,7 @@ export class DamageMap {
     this.#count();
   }
 
-  /** Positions up to one have left the log. */
+  /** Records that the positions up to `upTo` were truncated. */
   dropped(upTo: number): void {
     for (const { position } of this.list) if (position <= upTo) this.#open.delete(position);
     this.#count();

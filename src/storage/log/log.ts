@@ -1,124 +1,142 @@
 /**
- * The write-ahead log as services see it: one log a node, shared by all groups of that node.
- * `LogFile` implements it on a disk; spec: specs/wal/Wal.tla, whose replica is the replica of one
- * group and whose file is that group's records in the shared one. What must hold: a kept promise of
- * `append` means durable; a group whose records are damaged is in quarantine until `repair` or
- * `begin`, and a service neither votes nor serves for it meanwhile.
+ * The interface of the write-ahead log. Each node has one log, which all its groups share.
+ * `LogFile` implements it on a disk. In the spec, specs/wal/Wal.tla, the replica is one group's
+ * replica, and the file is that group's records in the shared log.
+ *
+ * Invariants:
+ * - An entry is durable when its `append` resolves.
+ * - A group with damaged records is quarantined until `repair` or `begin`. Meanwhile, the node
+ *   neither votes nor serves requests for it.
  *
  * Groups share an append-only log in order to share fsyncs. To stop one flipped bit from disabling
  * them all, each 64-byte header identifies its group's previous record and the preceding record's
  * owner. If a lost record's owner remains unknown, every group without a later record is
- * quarantined. Before a segment is deleted, its groups' promises are appended again.
+ * quarantined. Before a segment is deleted, its groups' Paxos promises are appended again.
  */
 
-/** An entry of a group, with the checksum its maker gave its body (`checksum` of record.ts). */
+/** An entry of a group. Its creator computes `sum` over the body with `checksum` of record.ts. */
 export interface LogEntry {
   /** 0 to 2^32 - 2. */
   readonly group: number;
-  /** What the body is; the services' own, 0 to 127. */
+  /** The type of the body, from 0 to 127. The services define the values. */
   readonly kind: number;
   /**
-   * The last slot of the group's log that this is about; 0 where it is about none. Where it is not
-   * told, the entry is never truncated.
+   * The highest slot of the group's log that the entry concerns, or 0 if it concerns none. An entry
+   * without a slot is never truncated.
    */
   readonly slot?: number;
   readonly body: Uint8Array;
   readonly sum: number;
 }
 
-/** A position that was read back and is not as it was written. */
+/** A position whose record failed verification when the log was read. */
 export interface Damage {
   readonly position: number;
-  /** `corrupt`: it was durable once. `torn`: nothing on this disk tells whether it was. */
+  /**
+   * `corrupt` means that the record was once durable. `torn` means that this disk cannot show
+   * whether it was.
+   */
   readonly reason: 'corrupt' | 'torn';
-  /** Where it is known whose it was; if not, every group without a later record may have lost it. */
+  /**
+   * The record's owner, if known. Otherwise it may belong to any group that has no later record.
+   */
   readonly group?: number;
   readonly kind?: number;
   readonly slot?: number;
 }
 
-/** `readOnly`: the disk is full. `down`: closed, or stopped by a disk that failed. */
+/**
+ * `readOnly` means that the disk is full. `down` means that the log was closed, or stopped by a
+ * disk failure.
+ */
 export type LogMode = 'up' | 'quarantined' | 'readOnly' | 'down';
 
 export interface LogOptions {
-  /** A segment that has reached this size is followed by a new one. */
+  /** A new segment starts once the current one has reached this size. */
   readonly segmentBytesMax: number;
-  /** Entries that may wait to be written; more are refused. */
+  /** The limit on entries waiting to be written. Further appends are rejected. */
   readonly pendingMax: number;
   /** Awaited before each write; entries appended meanwhile share its fsync. Must not reject. */
   readonly gather?: () => Promise<void>;
-  /** Called with every entry that is appended: what is kept once it is durable. */
+  /** Called for every append, with the promise that resolves once the entry is durable. */
   readonly onAppend?: (kept: Promise<number>) => void;
   /** Called on opening with every valid or repaired record, in order. */
   readonly onRecord?: (entry: LogEntry, position: number) => void;
-  /** The same with those that are valid, and stand behind damage of their group: nothing may be built on them. */
+  /**
+   * Called on opening with each valid record that follows damage in its group. No state may be
+   * built on these.
+   */
   readonly onWithheld?: (entry: LogEntry) => void;
 }
 
-/** What must be true of a group before a segment with records of it leaves the disk. */
+/** The state of a group that decides whether segments with its records may be deleted. */
 export interface Kept {
-  /** The last slot that the group's archive manifest lists, read back. */
+  /** The last slot that the group's archive manifest lists, confirmed by reading it back. */
   readonly archived: number;
   /** The slot of the group's durable local snapshot. */
   readonly snapshot: number;
-  /** Every slot below this is needed by no member. */
+  /** No member needs any slot below this one. */
   readonly needed: number;
   /**
-   * The group's whole small state (promise, ballots, configuration) as of what was appended so far:
-   * written again at the end of the log, because the segment may hold the only copy.
+   * The group's current Paxos state (promise, ballots and configuration), reflecting all appends so
+   * far. It is appended again before truncation, because the deleted segment may hold the only
+   * copy.
    */
   readonly image: LogEntry;
 }
 
 export interface Log {
-  /** `quarantined` while any group is; the others go on. */
+  /** `quarantined` while any group is quarantined. The other groups keep working. */
   readonly mode: LogMode;
-  /** What is damaged and not yet healed, by position. */
+  /** The unrepaired damage, ordered by position. */
   readonly damage: readonly Damage[];
   modeOf(group: number): LogMode;
-  /** Kept once the entry is durable: then gives its position. Promises are kept in order. */
+  /** Resolves with the entry's position once it is durable. Appends resolve in order. */
   append(entry: LogEntry): Promise<number>;
-  /** A peer's copy takes the place of a damaged entry; `undefined`: nothing was lost there. */
+  /**
+   * Replaces a damaged entry with a peer's copy. An undefined `entry` declares that nothing was
+   * lost there.
+   */
   repair(position: number, entry: LogEntry | undefined): Promise<number>;
   /**
-   * A group begins, or begins again from a whole image: what the log held of it before, damage
-   * included, counts no more. The image is handed to `onRecord` like any other entry.
+   * Starts or restarts a group from a complete image of its state, which supersedes its earlier
+   * records, including damaged ones. The image is passed to `onRecord` like any other entry.
    */
   begin(image: LogEntry): Promise<number>;
   /**
-   * Drops the oldest segments whose every record may go; gives how many. `keptOf` is asked for each
-   * group they hold records of; `undefined`: that group is deleted.
+   * Deletes the oldest segments whose records are all obsolete, and returns their number. `keptOf`
+   * is called for each group with records in them, and returns undefined for a deleted group.
    */
   truncate(keptOf: (group: number) => Kept | undefined): Promise<number>;
   close(): Promise<void>;
 }
 
-/** The log takes nothing more: closed, or stopped by the disk. Nothing is tried again. */
+/** The log accepts no more entries, because it was closed or its disk failed. It does not retry. */
 export class LogStopped extends Error {
   override readonly name: string = 'LogStopped';
 }
 
-/** The disk is full: the log can be read, and takes nothing until it is opened again. */
+/** The disk is full. The log can be read, but accepts no entries until it is reopened. */
 export class LogFull extends LogStopped {
   override readonly name = 'LogFull';
 }
 
-/** As many entries wait as may: the caller tries again once some of them are durable. */
+/** Too many entries are pending. The caller should retry once some of them are durable. */
 export class LogBusy extends Error {
   override readonly name = 'LogBusy';
 }
 
-/** The group's records are damaged: `repair` it or `begin` it again. */
+/** The group's records are damaged. Call `repair`, or restart the group with `begin`. */
 export class GroupQuarantined extends Error {
   override readonly name = 'GroupQuarantined';
 }
 
-/** Another process, or another log of this one, has the folder. */
+/** Another process, or another log in this process, has locked the folder. */
 export class LogInUse extends Error {
   override readonly name = 'LogInUse';
 }
 
-/** Files are missing or unreadable beyond what peers can repair: nothing was touched. */
+/** Files are missing or unreadable beyond what peers can repair. Nothing was modified. */
 export class LogUnreadable extends Error {
   override readonly name = 'LogUnreadable';
 }

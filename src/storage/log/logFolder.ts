@@ -1,7 +1,9 @@
 /**
- * The files of a write-ahead log: its manifest and its segments. What must hold: the manifest
- * changes one step at a time, and each step is durable before what relies on it; nothing is touched
- * before everything was found readable by this program.
+ * Manages the files of a write-ahead log: its manifest and its segments.
+ *
+ * Invariants:
+ * - The manifest changes one step at a time, and each step is durable before anything relies on it.
+ * - Nothing is modified until this version has found all files readable.
  */
 import { crc32 } from 'node:zlib';
 import type { Disk, DiskFile } from '../../world/disk.ts';
@@ -19,25 +21,30 @@ import {
 } from './segment.ts';
 import { readPart, readWhole, replaceFile, unfinished, writeFully } from '../wholeFile.ts';
 
-/** Of the bytes that a file begins with. */
+/** The checksum of the first `bytes` bytes of a file. */
 interface Sum {
   readonly bytes: number;
   readonly sum: number;
 }
 
-/** What a read says where a file is gone, or its device or file system cannot give its bytes. */
+/**
+ * The error codes that mean that a file is missing, or that its device or file system has lost its
+ * data.
+ */
 const lostCodes: readonly unknown[] = ['ENOENT', 'EIO', 'EBADMSG', 'EUCLEAN'];
 
 export class LogFolder {
   readonly #disk: Disk;
   #manifest: LogManifest;
   #stale: readonly string[];
-  /** Of each listed segment that is not lost: what is durable of it. */
+  /** The checksum of the durable part of each listed segment, unless the segment is lost. */
   readonly #sums = new Map<ListedSegment, Sum>();
   #rottenManifests: readonly string[] = [];
-  /** A change has failed: either copy of the manifest may be the old one, or the new. */
+  /**
+   * Set if a manifest update failed, in which case either copy may be the old or the new version.
+   */
   #isUnsettled = false;
-  /** Changes wait for one another. */
+  /** The tail of the queue that serializes changes. */
   #last: Promise<unknown> = Promise.resolve();
 
   private constructor(disk: Disk, manifest: LogManifest, stale: readonly string[]) {
@@ -46,7 +53,7 @@ export class LogFolder {
     this.#stale = stale;
   }
 
-  /** Reads the manifest; a folder without a log has none, and gets one by `mend`. */
+  /** Reads the manifest. If the folder has no log yet, `mend` creates the manifest later. */
   static async open(disk: Disk): Promise<LogFolder> {
     const read = await readManifest(disk);
     if (read !== undefined) return new LogFolder(disk, read.manifest, read.stale);
@@ -54,7 +61,7 @@ export class LogFolder {
     return new LogFolder(disk, { log, generation: 0, segments: [] }, []);
   }
 
-  /** The name of the log: no other has it. */
+  /** The log's unique id. */
   get log(): string {
     return this.#manifest.log;
   }
@@ -63,39 +70,39 @@ export class LogFolder {
     return this.#manifest.segments;
   }
 
-  /** The bytes of a listed segment; undefined where the file, or more than its header, is lost. */
+  /** Reads a listed segment. Returns undefined if the file is missing or shorter than a header. */
   async read({ first }: ListedSegment): Promise<Buffer | undefined> {
     const bytes = await readWhole(this.#disk, segmentName(first));
     return bytes === undefined || bytes.length < segmentHeaderBytes ? undefined : bytes;
   }
 
-  /** Whether the header of a segment is the one it was made with; throws NewerFormat. */
+  /** Returns whether a segment's header matches the manifest. Throws `NewerFormat`. */
   hasHeader(bytes: Buffer, { first, salt }: ListedSegment): boolean {
     const header = decodeSegmentHeader(bytes, segmentName(first));
     return header?.log === this.#manifest.log && header.first === first && header.salt === salt;
   }
 
-  /** These bytes follow the header of a segment. */
+  /** Initializes a segment's checksum from its header and the `records` that follow it. */
   holds(segment: ListedSegment, records: Uint8Array): void {
     const header = encodeSegmentHeader({ log: this.#manifest.log, ...segment });
     this.#sums.set(segment, { bytes: header.length, sum: crc32(header) });
     this.grown(segment, records);
   }
 
-  /** These bytes are durable behind those that it held. */
+  /** Extends a segment's checksum with `records` that have become durable. */
   grown(segment: ListedSegment, records: Uint8Array): void {
-    // Of an empty buffer without memory zlib gives 0, whatever the sum was.
+    // For an empty buffer with a null address, zlib returns 0 regardless of the initial value.
     if (records.length === 0) return;
     const { bytes, sum } = this.#sums.get(segment)!;
     this.#sums.set(segment, { bytes: bytes + records.length, sum: crc32(records, sum) });
   }
 
-  /** Undefined: it has left the log, or was lost before the log was opened. */
+  /** Returns undefined if the segment was truncated, or was lost before the log was opened. */
   sumOf(segment: ListedSegment): Sum | undefined {
     return this.#sums.get(segment);
   }
 
-  /** Bytes of a file as the device has them; undefined where it has lost them. */
+  /** Reads bytes from the device, bypassing the page cache. Returns undefined if they are lost. */
   stored(name: string, position: number, length: number): Promise<Uint8Array | undefined> {
     return readPart(this.#disk, name, { position, length }).catch(
       (error: NodeJS.ErrnoException) => {
@@ -105,12 +112,12 @@ export class LogFolder {
     );
   }
 
-  /** The copies that were found damaged, and not written since. */
+  /** The manifest copies that were found damaged and have not been rewritten since. */
   get rottenManifests(): readonly string[] {
     return this.#rottenManifests;
   }
 
-  /** Reads both copies again; gives how many are damaged that were not known to be. */
+  /** Verifies both manifest copies, and returns the number that are newly found damaged. */
   checkManifests(): Promise<number> {
     return this.#inTurn(async () => {
       if (this.#isUnsettled) return 0;
@@ -125,7 +132,10 @@ export class LogFolder {
     });
   }
 
-  /** Files that no manifest lists: left over from what a crash cut off. They hold nothing. */
+  /**
+   * Finds the files that a crash left behind and the manifest does not list. They hold no live
+   * records.
+   */
   async #strays(): Promise<string[]> {
     const listed = new Set(this.segments.map(({ first }) => segmentName(first)));
     const oldest = this.segments[0]?.first ?? 1;
@@ -147,8 +157,8 @@ export class LogFolder {
   }
 
   /**
-   * Writes again what is damaged and known from elsewhere, removes what a crash left over, and
-   * gives the names of what was damaged. `headers` are segments whose header is not right.
+   * Deletes stray files, and rewrites stale manifest copies and the damaged segment headers listed
+   * in `headers`. Returns the names of the repaired files.
    */
   async mend(headers: readonly ListedSegment[]): Promise<string[]> {
     const strays = await this.#strays();
@@ -169,7 +179,7 @@ export class LogFolder {
     return mended;
   }
 
-  /** A new, empty segment for the records from a position on. */
+  /** Creates an empty segment for the records from position `first` on. */
   create(first: number): Promise<{ file: DiskFile; segment: ListedSegment }> {
     return this.#inTurn(async () => {
       const segment = { first, salt: randomBytes(4).readUInt32LE() };
@@ -187,8 +197,8 @@ export class LogFolder {
   }
 
   /**
-   * The segments before a position leave the disk: first their names in the manifest, then their
-   * files. It may be called again after it failed.
+   * Deletes the segments before a position, first from the manifest and then from disk. It is safe
+   * to retry after a failure.
    */
   drop(before: number): Promise<void> {
     return this.#inTurn(async () => {
@@ -202,7 +212,7 @@ export class LogFolder {
     });
   }
 
-  /** A generation is never written twice, even if the first attempt failed. */
+  /** Updates the manifest. A generation number is never reused, even if the write fails. */
   async #change(segments: readonly ListedSegment[]): Promise<void> {
     const generation = this.#manifest.generation + 1;
     this.#manifest = { ...this.#manifest, generation };

@@ -1,14 +1,15 @@
 /**
- * The manifest of a write-ahead log: which segments it consists of, and their salts. It is kept
- * twice, so that no damage to one file leaves the log without it. What must hold: a segment is in
- * both copies before a record is written to it, and is out of both before it is removed; so a file
- * that is listed and not there is lost, and one that is there and not listed holds nothing.
+ * The manifest of a write-ahead log, which lists its segments and their salts. It is stored twice,
+ * so that it survives damage to one file. If both copies are lost, the node is rebuilt from its
+ * peers.
  *
- * Offset 0 the prefix of fileFormat.ts (16), 16 identity of the log (16), 32 generation (8),
- *        40 how many segments (4), 44 zeros (4), 48 for each its first position (8), salt (4) and
- *        zeros (4), at the end the checksum of all before (4)
+ * Invariant: A segment is added to both copies before any record is written to it, and is removed
+ * from both before its file is deleted. A listed file that is missing has therefore been lost, and
+ * an unlisted file holds no live records.
  *
- * If both copies are lost, the node is rebuilt from its peers.
+ * Layout, with sizes in bytes: the prefix of fileFormat.ts (16), the log's id (16), the generation
+ * (8), the number of segments (4) and zeros (4); then each segment's first position (8), salt (4)
+ * and zeros (4); and a checksum of everything before it (4).
  */
 import { crc32 } from 'node:zlib';
 import type { Disk } from '../../world/disk.ts';
@@ -31,7 +32,7 @@ export interface ListedSegment {
 export interface LogManifest {
   readonly log: string;
   readonly generation: number;
-  /** In order of their positions. */
+  /** Ordered by position. */
   readonly segments: readonly ListedSegment[];
 }
 
@@ -50,7 +51,7 @@ export function encodeManifest({ log, generation, segments }: LogManifest): Buff
   return bytes;
 }
 
-/** The manifest, or undefined where the bytes are damaged; throws NewerFormat. */
+/** Returns undefined if the bytes are damaged. Throws `NewerFormat`. */
 function decodeManifest(bytes: Buffer, name: string): LogManifest | undefined {
   if (!hasPrefix(bytes, manifestKind, name) || bytes.length < fixedBytes + 4) return undefined;
   const sumAt = bytes.length - 4;
@@ -66,11 +67,11 @@ function decodeManifest(bytes: Buffer, name: string): LogManifest | undefined {
 
 interface ReadManifest {
   readonly manifest: LogManifest;
-  /** The copies that are missing, damaged or behind, and are to be written again. */
+  /** The copies that are missing, damaged or outdated, and must be rewritten. */
   readonly stale: readonly string[];
 }
 
-/** The newer of the two copies; undefined in a folder without a log. Nothing is touched. */
+/** Returns the newer of the two copies, or undefined if the folder has no log. Modifies nothing. */
 export async function readManifest(disk: Disk): Promise<ReadManifest | undefined> {
   const copies: { name: string; manifest: LogManifest | undefined }[] = [];
   let present = 0;
@@ -95,7 +96,7 @@ export async function readManifest(disk: Disk): Promise<ReadManifest | undefined
   return { manifest: newest, stale: stale.map(({ name }) => name) };
 }
 
-/** Writes these copies; they are durable afterwards. */
+/** Writes the named copies durably. */
 export async function writeManifest(
   disk: Disk,
   manifest: LogManifest,

@@ -1,7 +1,9 @@
 /**
- * A write-ahead log as it was read back: which positions are damaged, whose they were, what the
- * log's own records say of them. What must hold: nothing here touches the disk; a position is
- * called corrupt if a later valid record says that it was durable, or if a file that was is gone.
+ * Accumulates the result of scanning a write-ahead log: which positions are damaged, which groups
+ * own them, and what the log's internal records say about them. It performs no I/O.
+ *
+ * Invariant: A damaged position is classified as corrupt if a later valid record shows that it was
+ * durable, or if its segment file is missing.
  */
 import { init, recover } from '../../protocol/wal.ts';
 import type { ReadRecord, State } from '../../protocol/wal.ts';
@@ -14,18 +16,21 @@ import type { Chain, Scanned } from './segment.ts';
 
 interface Bad {
   readonly position: number;
-  /** The file it stood in is gone. */
+  /** Whether the record's segment file is missing. */
   readonly lost: boolean;
   owner?: Partial<Owner>;
 }
 
-/** Records of the log's own have no group, but a kind of their own. */
+/** Internal records have no group, and use reserved kinds. */
 const isOwn = ({ owner }: Bad): boolean => owner?.group === noGroup;
 
-/** What the record after says of one, unless that was unknown when it was written. */
+/**
+ * Returns whether a header's description of its predecessor is real, and not the placeholder for an
+ * unknown owner.
+ */
 const isKnown = ({ group, kind }: Owner): boolean => group !== noGroup || kind >= ownKinds;
 
-/** From where to where a group's records cannot be relied on; see `deliver`. */
+/** A range of positions in which a group's records are unreliable; see `reliable`. */
 interface Hole {
   readonly from: number;
   readonly until: number;
@@ -38,21 +43,21 @@ function recovered(first: number, records: readonly ReadRecord[]): State {
 }
 
 export class LogReading {
-  /** What follows the last record. */
+  /** The expected position and predecessor of the next record. */
   chain: Chain = { position: 1, previous: undefined };
-  /** Of each group the position of its last valid record. */
+  /** The position of each group's last valid record. */
   readonly lastOf = new Map<number, number>();
   readonly repairs = new Map<number, Repair>();
   readonly #bad = new Map<number, Bad>();
   readonly #covers: Cover[] = [];
-  /** Where groups went on in doubt. */
+  /** The positions at which groups resumed in doubt. */
   readonly #doubts: Cover[] = [];
   readonly #verdicts = new Map<number, Damage['reason']>();
-  /** From the first bad record on: what the protocol judges. */
+  /** The records from the first bad one on, which are the input to the protocol's recovery. */
   readonly #judged: ReadRecord[] = [];
-  /** The last record, where the file ends inside it: it was never durable, and is dropped. */
+  /** The last record, if the file ends inside it. It was never durable, and is dropped. */
   #cut: ReadRecord | undefined;
-  /** How far valid records say that the log was durable. */
+  /** The highest position that a valid record proves to have been durable. */
   #through = 0;
 
   get through(): number {
@@ -72,7 +77,7 @@ export class LogReading {
     return this.#judged[0]?.position;
   }
 
-  /** A position, valid or not, in order. `lost`: the file it stood in is gone. */
+  /** Adds the next position, whether valid or not. `lost` says that its segment file is missing. */
   note(one: Scanned, lost = false): void {
     const { position, valid, whole, header } = one;
     const { through = 0, bodySum: sum } = header ?? {};
@@ -114,7 +119,10 @@ export class LogReading {
     }
   }
 
-  /** What the protocol makes of it, and of it with everything healed: the log that goes on. */
+  /**
+   * Runs the protocol's recovery. `found` is the state with the damage, and `settled` is the state
+   * as if all damage were repaired, from which the log continues.
+   */
   judge(): { readonly found: State; readonly settled: State } {
     const open = new Set(this.damage.map(({ position }) => position));
     const records = this.#judged.map((read) => ({ ...read, valid: !open.has(read.position) }));
@@ -131,19 +139,22 @@ export class LogReading {
     return this.#verdicts.get(position) ?? (certified ? 'corrupt' : 'torn');
   }
 
-  /** Records of the log's own that are damaged: what they said counts no more. */
+  /** The number of damaged internal records, whose contents are ignored. */
   get ownDamage(): number {
     return [...this.#bad.values()].filter(isOwn).length;
   }
 
-  /** Every bad position whose reason no verdict holds, and later records would change. */
+  /**
+   * The bad positions that need a verdict record, because later appends would otherwise change
+   * their classification.
+   */
   get unjudged(): Damage[] {
     return this.#all().filter(({ position }) => {
       return !this.#verdicts.has(position) && position > this.#through;
     });
   }
 
-  /** What is damaged and not healed. */
+  /** The unrepaired damage. */
   get damage(): Damage[] {
     return this.#all().filter(({ position, group }) => {
       if (this.repairs.has(position)) return false;
@@ -151,7 +162,7 @@ export class LogReading {
     });
   }
 
-  /** Of each group that is in doubt where it went on. */
+  /** For each group that is still in doubt, the position at which it resumed. */
   get doubts(): ReadonlyMap<number, number> {
     const open = new Map<number, number>();
     for (const { group, position } of this.#doubts) {
@@ -180,9 +191,9 @@ export class LogReading {
   }
 
   /**
-   * Which entries of a damaged log may be handed on: those of a group up to its first damage that
-   * no repair fills, and again from the image on with which it began anew, or from where it went on
-   * in doubt.
+   * Returns a predicate for the entries of a damaged log that may be delivered. A group's entries
+   * are reliable up to its first unrepaired damage, and again from the image with which it
+   * restarted or the position at which it resumed in doubt.
    */
   reliable(): (entry: LogEntry, position: number) => boolean {
     const damaged = new Map<number, number[]>();
@@ -198,7 +209,7 @@ export class LogReading {
     };
   }
 
-  /** `bad`: what is damaged of the group, in order. */
+  /** `bad` lists the group's damaged positions in order. */
   #holesOf(group: number, bad: readonly number[]): readonly Hole[] {
     const of = (all: readonly Cover[]): number[] =>
       all.flatMap((one) => (one.group === group ? one.position : []));

@@ -1,6 +1,7 @@
 /**
- * Reads what can still be used of an open log that is damaged: the fingerprints of its damaged records, by which
- * copies of them are recognized, and its intact records, including those behind damage. Nothing is written.
+ * Salvages what is usable from an open, damaged log: its intact records, including those after the
+ * damage, and fingerprints of its damaged records, by which peers' copies can be recognized. It
+ * writes nothing.
  */
 import type { Damage, LogEntry } from './log.ts';
 import type { LogFolder } from './logFolder.ts';
@@ -18,15 +19,15 @@ import {
 import { scanSegment } from './segment.ts';
 import type { Scanned } from './segment.ts';
 
-/** What identifies a damaged record. */
+/** The surviving properties that identify a damaged record. */
 export interface Fingerprint {
   readonly position: number;
   readonly group: number;
   readonly kind: number;
   readonly slot: number;
-  /** In the file, with header and padding. */
+  /** The record's size in the file, including header and padding. */
   readonly bytes: number;
-  /** The checksum of its body; several candidates if the header is damaged. */
+  /** The checksum of the body, or several candidates if the header is damaged. */
   readonly sums: readonly number[];
 }
 
@@ -42,8 +43,9 @@ const scan = (bytes: Buffer, { first, salt }: ListedSegment): Iterable<Scanned> 
   scanSegment({ bytes, salt }, { position: first, previous: undefined });
 
 /**
- * Of a record with a damaged header. Its checksum field may have survived, or its body, whose length the padding
- * leaves open. `headerSum` is the checksum of the original header, according to the next record.
+ * Salvages a record with a damaged header. Either its checksum field or its body may have survived,
+ * although padding makes the body's length ambiguous. `headerSum` is the checksum of the original
+ * header, according to the next record.
  */
 function headerless(record: Buffer, salt: number, headerSum: number): Remains | undefined {
   // A valid header in the wrong place is a misdirected write: it describes another record.
@@ -54,7 +56,8 @@ function headerless(record: Buffer, salt: number, headerSum: number): Remains | 
   );
   const sums = bodies.map(checksum);
   const body = bodies[sums.indexOf(field)];
-  // A record from another segment has another salt, so it also looks like an intact body behind a bad header.
+  // A record from another segment has another salt, so it also looks like an intact body behind a
+  // bad header.
   if (body !== undefined && !hadHeaderSum(record, salt, headerSum)) return undefined;
   return { bytes: record.length, sums: [field, ...sums], body };
 }
@@ -81,7 +84,10 @@ export class LogSalvage {
     this.#folder = folder;
   }
 
-  /** Omits the records of which too little is left to recognize a copy. */
+  /**
+   * Returns the fingerprints of the damaged records, omitting those of which too little is left to
+   * recognize a copy.
+   */
   async damaged(damage: readonly Damage[]): Promise<readonly Salvaged[]> {
     const { segments } = this.#folder;
     const found: Salvaged[] = [];
@@ -102,7 +108,10 @@ export class LogSalvage {
     return found;
   }
 
-  /** Passes on every record of these groups that is as it was written, in order, one segment in memory at a time. */
+  /**
+   * Calls `take` with every intact record of these groups, in order. Only one segment is in memory
+   * at a time.
+   */
   async intact(groups: ReadonlySet<number>, take: (entry: LogEntry) => void): Promise<void> {
     for (const listed of this.#folder.segments) {
       const bytes = await this.#folder.read(listed);

@@ -1,8 +1,12 @@
 /**
- * An open log reads its files again, and compares them with a checksum of what it read on opening and has
- * made durable since. So damage that was known on opening is no finding, and neither is a write that is under way.
- * What must hold: any byte that has changed is found by the next pass; a file that has left the log is
- * accused of nothing; one piece is in memory at a time.
+ * Detects bit rot in an open log, by rereading its files and comparing them with checksums of the
+ * bytes read on opening and made durable since. Damage already known on opening and writes in
+ * flight are therefore not reported.
+ *
+ * Invariants:
+ * - The next pass finds any byte that has changed.
+ * - A file that was truncated from the log is never reported.
+ * - Only one chunk is in memory at a time.
  */
 import { crc32 } from 'node:zlib';
 import type { LogFolder } from './logFolder.ts';
@@ -20,25 +24,31 @@ export class LogScrub {
     this.#folder = folder;
   }
 
-  /** The names of the files that were found damaged, and that the next start would read. */
+  /** The names of the files that were found damaged and that the next start would read. */
   get rotten(): readonly string[] {
     const listed = this.#rotten.size === 0 ? [] : this.#folder.segments;
     const segments = listed.filter((segment) => this.#rotten.has(segment));
     return [...this.#folder.rottenManifests, ...segments.map(({ first }) => segmentName(first))];
   }
 
-  /** How many files were found damaged since the log was opened. */
+  /** The number of files found damaged since the log was opened. */
   get found(): number {
     return this.#found;
   }
 
-  /** The last segment never leaves the log; and with a new one the manifest is written anew. */
+  /**
+   * Whether a new segment would help: the last segment cannot be truncated, and creating one
+   * rewrites the manifest.
+   */
   get wantsNewSegment(): boolean {
     const { segments, rottenManifests } = this.#folder;
     return rottenManifests.length > 0 || this.#rotten.has(segments.at(-1)!);
   }
 
-  /** Of the files that there are now; it pauses after each piece. Throws what says nothing of a file. */
+  /**
+   * Verifies the current files, yielding before each chunk. Throws on errors that do not indicate
+   * damage.
+   */
   async *pass(): AsyncGenerator<void, void> {
     const folder = this.#folder;
     for (const segment of this.#rotten) if (!folder.sumOf(segment)) this.#rotten.delete(segment);

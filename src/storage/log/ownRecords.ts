@@ -1,20 +1,20 @@
 /**
- * The log's own records: what it says of damage it found. They take positions like any other, have
- * no group in their header, and are never handed to services.
+ * The log's internal records, which describe damage and its repair. They occupy positions like
+ * other records, but have no group in their header and are never passed to services.
  *
- * - A verdict names positions that were found torn or lost when the log was opened: what is written
- *   after it says that more is durable, and must not make them look corrupt later.
- * - A repair holds a peer's copy of the entry of a damaged position, or says that nothing was lost.
- * - A cover says that a group began again with an image: damage of it before that counts no more.
- * - A doubt says that a group goes on from what stands before its damage, and may have lost more than was
- *   never durable; a cover of its position ends that. Earlier versions leave such a group in quarantine
- *   where a record tells that the lost one was its own; else they trust it.
+ * - A verdict fixes the classification of positions that were found damaged on opening. Later
+ *   records claim that more of the log is durable, which must not make a torn record look corrupt.
+ * - A repair holds a peer's copy of a damaged entry, or declares that nothing was lost there.
+ * - A cover says that a group restarted from an image, which supersedes its earlier damage.
+ * - A doubt says that a group resumed from the records before its damage, and may have lost durable
+ *   entries. A cover for the same position ends the doubt. Earlier versions keep such a group
+ *   quarantined if some record shows that it owned the lost one, and otherwise trust it.
  */
 import { readCount, writeCount } from '../fileFormat.ts';
 import type { Damage, LogEntry } from './log.ts';
 import { checksum, ownKinds, slotOf, unknownSlot } from './record.ts';
 
-/** The kinds stand in files: never change one. */
+/** These values are stored on disk, and must never change. */
 export const ownKind = {
   verdict: ownKinds,
   repair: ownKinds + 1,
@@ -22,7 +22,7 @@ export const ownKind = {
   doubt: ownKinds + 3,
 } as const;
 
-/** Positions of a verdict in one record; more are several records. */
+/** The limit on positions in one verdict record. More are split over several records. */
 export const verdictMax = 10_000;
 const verdictBytes = 9;
 const repairBytes = 32;
@@ -47,11 +47,14 @@ export function decodeVerdict(bytes: Buffer): Verdict[] {
 
 export interface Repair {
   readonly position: number;
-  /** Undefined: nothing was lost there. */
+  /** Undefined if nothing was lost at this position. */
   readonly entry: LogEntry | undefined;
 }
 
-/** Offset 0 position (8), 8 slot (8), 16 group, 20 kind, 24 checksum, 28 is there an entry (4 each). */
+/**
+ * Layout, in bytes: position (8), slot (8), group (4), kind (4), checksum (4), a flag for whether
+ * there is an entry (4), and the body.
+ */
 export function encodeRepair({ position, entry }: Repair): Buffer {
   const bytes = Buffer.alloc(repairBytes + (entry?.body.length ?? 0));
   writeCount(bytes, position, 0);
@@ -65,7 +68,7 @@ export function encodeRepair({ position, entry }: Repair): Buffer {
   return bytes;
 }
 
-/** Undefined where the entry is not the one its maker gave a checksum to. */
+/** Returns undefined if the record is too short or the entry fails its original checksum. */
 export function decodeRepair(bytes: Buffer): Repair | undefined {
   if (bytes.length < repairBytes) return undefined;
   const position = readCount(bytes, 0);
@@ -79,7 +82,10 @@ export function decodeRepair(bytes: Buffer): Repair | undefined {
 
 export interface Cover {
   readonly group: number;
-  /** Of the image, or where the group went on in doubt; a doubt has the same fields. */
+  /**
+   * The position of the image, or the one at which the group resumed in doubt. Doubt records use
+   * the same layout.
+   */
   readonly position: number;
 }
 

@@ -1,7 +1,9 @@
 /**
- * Reads a write-ahead log back, segment by segment, and hands its entries on. What must hold: every
- * entry that is handed on is as its maker made it, and in the order of positions; the disk is not
- * written to.
+ * Reads a write-ahead log segment by segment, and delivers its entries to callbacks.
+ *
+ * Invariants:
+ * - Entries are delivered in order of position, and each matches its original checksum.
+ * - Nothing is written to disk.
  */
 import type { LogEntry, LogOptions } from './log.ts';
 import { LogUnreadable } from './log.ts';
@@ -14,23 +16,23 @@ import type { Scanned } from './segment.ts';
 
 type Readers = Pick<LogOptions, 'onRecord' | 'onWithheld'>;
 
-/** A segment as it stands on the disk. */
+/** The state of a segment on disk. */
 export interface SegmentFacts {
   readonly listed: ListedSegment;
-  /** Where its last whole record ends; undefined where the file is lost. */
+  /** The offset at which the last complete record ends, or undefined if the file is lost. */
   end: number | undefined;
-  /** Of each group with entries in it the last slot they are about. */
+  /** For each group with entries in the segment, the highest slot that they concern. */
   readonly slots: Map<number, number>;
 }
 
 export interface ReadLog {
   readonly reading: LogReading;
   readonly segments: readonly SegmentFacts[];
-  /** Those whose header is damaged, and nothing else because of it. */
+  /** The segments whose header is damaged, which does not affect their records. */
   readonly headers: readonly ListedSegment[];
-  /** Whether nothing may be appended to the last segment: it ends in damage, or is not there. */
+  /** Whether the last segment cannot be appended to, because it ends in damage or is missing. */
   readonly isClosed: boolean;
-  /** Where, in the last segment, those records begin of which none says that it was durable. */
+  /** The offset in the last segment from which no later record proves the records durable. */
   readonly unproven: number;
 }
 
@@ -44,7 +46,10 @@ function entryOf({ header, body }: Scanned): LogEntry | undefined {
   return { group, kind, ...slotOf(slot), body, sum };
 }
 
-/** The positions before a segment that none was found of: a file is lost, or ends too early. */
+/**
+ * Yields the positions that are missing before a segment, because an earlier file is lost or too
+ * short.
+ */
 function* gap(reading: LogReading, first: number): Generator<Scanned> {
   const from = reading.chain.position;
   if (first - from > missingMax) {
@@ -56,7 +61,10 @@ function* gap(reading: LogReading, first: number): Generator<Scanned> {
   yield* missing(from, first, 0);
 }
 
-/** Entries up to the first damage are handed on while reading; the others once all is known. */
+/**
+ * Entries before the first damage are delivered during the scan, and the rest in a second pass,
+ * once all damage is known.
+ */
 export async function readLog(folder: LogFolder, to: Readers): Promise<ReadLog> {
   const reading = new LogReading();
   const segments: SegmentFacts[] = [];
@@ -107,7 +115,9 @@ export async function readLog(folder: LogFolder, to: Readers): Promise<ReadLog> 
   return { reading, segments, headers, isClosed, unproven };
 }
 
-/** The second reading of a damaged log: what is reliable, with repairs in their places. */
+/**
+ * The second pass over a damaged log, which delivers the reliable entries with repairs substituted.
+ */
 async function handOn(folder: LogFolder, reading: LogReading, to: Readers): Promise<void> {
   const from = reading.firstBad ?? 0;
   const isReliable = reading.reliable();

@@ -1,7 +1,8 @@
 /**
- * A replica's items from the archive alone. It is the reference that live copies are compared with,
- * so it goes its own way to the disk: a bug of the code by which replicas apply is not in it. It goes on
- * from the archive's last snapshot that is whole: one that such a reference was before.
+ * Rebuilds a group's items from the archive alone, starting at the last intact snapshot, which is
+ * typically an earlier rebuilt copy. The result is the reference that scrubs compare live replicas
+ * with. It therefore has its own write path, and cannot share a bug with the code by which replicas
+ * apply entries.
  */
 import type { Range } from '../../protocol/split.ts';
 import { ArchiveDamaged } from '../archive/archive.ts';
@@ -14,22 +15,22 @@ import type { Engine, ItemWrite } from '../items/itemStore.ts';
 import { rangeKey } from '../placement.ts';
 import { readRange } from '../rangeText.ts';
 
-/** Written at once. */
+/** The size of one write batch. */
 const batchBytes = 1 << 20;
-/** What an item, or a command, costs beside its bytes. */
+/** The fixed cost of an item or command, in byte equivalents, on top of its size. */
 const itemCost = 256;
 
 interface RebuildOptions {
   readonly group: number;
   readonly upTo: number;
   readonly writesOf: (entry: ArchivedEntry) => readonly ItemWrite[];
-  /** Items whose keys begin so are all that is built. */
+  /** If set, only items whose keys start with this prefix are rebuilt. */
   readonly prefix?: Buffer;
-  /** Aborted, it ends with that reason. */
+  /** Aborting makes the rebuild reject with the signal's reason. */
   readonly signal?: AbortSignal;
 }
 
-/** `engine` is a store for this alone; nothing of the group is left in it. */
+/** `engine` must be a scratch store. The group's items are removed from it afterwards. */
 export async function rebuiltChecksum(
   archive: Archive,
   engine: Engine,
@@ -44,13 +45,13 @@ export async function rebuiltChecksum(
 }
 
 export class RebuiltCopy {
-  /** What the group says of itself, once it is built. */
+  /** The key range that the group records for itself. It is set by `build`. */
   range: Range | undefined;
   readonly #archive: Archive;
   readonly #engine: Engine;
   readonly #o: RebuildOptions;
   #sum: ItemChecksum | undefined;
-  /** What was replayed since the snapshot. */
+  /** The cost of the entries replayed after the snapshot. */
   #replayed = 0;
 
   constructor(archive: Archive, engine: Engine, o: RebuildOptions) {
@@ -73,7 +74,7 @@ export class RebuiltCopy {
     return new ItemSnapshot(this.#engine, { group, extent, slot: upTo, layers: [] });
   }
 
-  /** Those of one table: `prefix` is what their keys begin with. */
+  /** Yields the items of the table whose keys start with `prefix`. */
   async *under(prefix: string): AsyncGenerator<Item> {
     const copy = this.#items();
     try {
@@ -83,7 +84,10 @@ export class RebuiltCopy {
     }
   }
 
-  /** What the group gave to others as it split is not its own; undefined: it does not say what is. */
+  /**
+   * Reads the group's key range, which excludes the items that it gave away in splits. Returns
+   * undefined if none is recorded.
+   */
   async #own(): Promise<Range | undefined> {
     const copy = this.#items();
     try {
@@ -94,7 +98,10 @@ export class RebuiltCopy {
     }
   }
 
-  /** The slot of the snapshot that is there now; 0: none. */
+  /**
+   * Loads the newest intact snapshot up to the target slot, and returns its slot, or 0 if there is
+   * none.
+   */
   async #installed(): Promise<number> {
     const { group, upTo } = this.#o;
     const snapshots = this.#archive.snapshots(group);
@@ -121,7 +128,7 @@ export class RebuiltCopy {
     this.#replayed = await this.#write(writes());
   }
 
-  /** Tells what it cost. */
+  /** Applies the writes and returns their cost. */
   async #write(writes: AsyncIterable<ItemWrite | Item>): Promise<number> {
     const { group, signal, prefix } = this.#o;
     let batch = this.#engine.batch();
@@ -145,8 +152,8 @@ export class RebuiltCopy {
   }
 
   /**
-   * Becomes a snapshot of the archive where that costs no more than what was replayed: so nothing is
-   * ever replayed that is much larger than the group, and nothing is written for groups at rest.
+   * Saves the copy as an archive snapshot, if that costs no more than the replay did. Replays
+   * therefore never grow much larger than the group, and idle groups cause no writes.
    */
   async save(): Promise<void> {
     const sum = this.#sum;

@@ -1,44 +1,50 @@
 /**
- * A record of the write-ahead log as bytes: header, body, padding to 8 bytes, little endian. What
- * must hold: header and body have checksums of their own, so that a damaged body does not hide where
- * the next record begins; header checksums start from the file's random salt, so that no body can
- * hold what is taken for a record; a record names the one before it by its checksum.
+ * The encoding of a write-ahead log record: a header, a body, and padding to a multiple of 8 bytes.
+ * Integers are little endian.
  *
- * Offset  0  magic 0x5741 (2), kind (1), kind of the record before (1), length of the body (4)
- *         8  group (4), checksum of the body, as its maker gave it (4)
- *        16  position (8)
- *        24  slot (8)
- *        32  through (8): how far the log was durable when this was written
- *        40  how many positions back the group's record before this one is, 0: there is none (4)
- *        44  group of the record before, whichever it is (4), and its slot (8)
- *        56  checksum of the header before (4), checksum of this header (4)
- *        64  the body
+ * Invariants:
+ * - The header and the body have separate checksums, so a damaged body does not hide where the next
+ *   record starts.
+ * - Header checksums are seeded with the segment's random salt, so the contents of a body cannot be
+ *   mistaken for a record.
+ * - Each record contains the header checksum of its predecessor.
  *
- * What a record says of others is there for damage: it tells whose a lost record was.
+ * Layout by offset, with sizes in bytes:
+ * - 0: magic 0x5741 (2), kind (1), the preceding record's kind (1), body length (4)
+ * - 8: group (4), the body's original checksum (4)
+ * - 16: position (8)
+ * - 24: slot (8)
+ * - 32: `through`, the last durable position when this record was written (8)
+ * - 40: distance back to the same group's previous record, or 0 if there is none (4)
+ * - 44: the preceding record's group (4) and slot (8)
+ * - 56: the preceding header's checksum (4), this header's checksum (4)
+ * - 64: body
+ *
+ * The fields about other records let recovery identify the owner of a lost record.
  */
 import { crc32 } from 'node:zlib';
 import { readCount, writeCount } from '../fileFormat.ts';
 
 export const headerBytes = 64;
 export const alignmentBytes = 8;
-/** Largest body of an entry: a transaction of 4 MB and its surroundings. */
+/** The largest body of an entry, which must fit a 4 MB transaction and its overhead. */
 export const bodyBytesMax = 8 << 20;
-/** A repair carries an entry and says of what. */
+/** A repair record wraps an entry in a small header of its own. */
 const recordBodyBytesMax = bodyBytesMax + 64;
-/** The group of records that are the log's own, and of a record before that is not known. */
+/** The group of internal records, and of a preceding record whose owner is unknown. */
 export const noGroup = 0xffff_ffff;
-/** The slot of an entry whose maker did not tell it. */
+/** The slot of an entry whose creator specified none. */
 export const unknownSlot = Number.MAX_SAFE_INTEGER;
-/** Kinds from here on are the log's own. */
+/** Kinds from this value on are reserved for internal records. */
 export const ownKinds = 128;
 
-/** Of the body's checksum in a header. */
+/** The offset of the body's checksum in a header. */
 export const bodySumAt = 12;
 
 const magic = 0x5741;
 const sumAt = 60;
 
-/** Whose a record is, without its body. */
+/** The fields that identify which entry a record holds. */
 export interface Owner {
   readonly group: number;
   readonly kind: number;
@@ -47,32 +53,35 @@ export interface Owner {
 
 interface RecordFields extends Owner {
   readonly position: number;
+  /** The last durable position when this record was written. */
   readonly through: number;
-  /** The group's record before this one is at `position - back`; 0: there is none. */
+  /** The group's previous record is at `position - back`. It is 0 if there is none. */
   readonly back: number;
+  /** The owner of the preceding record in the log. */
   readonly before: Owner;
+  /** The header checksum of the preceding record. */
   readonly previous: number;
   readonly bodySum: number;
 }
 
 export interface RecordHeader extends RecordFields {
   readonly bodyLength: number;
-  /** Checksum of the header itself: what the next record names as `previous`. */
+  /** The checksum of the header itself, which the next record stores as `previous`. */
   readonly sum: number;
 }
 
-/** The checksum that makers of entries give them. */
+/** The checksum that the creator of an entry computes over its body. */
 export const checksum = (body: Uint8Array): number => crc32(body);
 
-/** The slot of an entry as it was read back. */
+/** Converts a stored slot to the optional `slot` field of an entry. */
 export const slotOf = (slot: number): { slot?: number } => (slot === unknownSlot ? {} : { slot });
 
-/** Bytes that a record with such a body takes in the file. */
+/** Returns the size on disk of a record with a body of this length. */
 export function recordBytes(bodyLength: number): number {
   return Math.ceil((headerBytes + bodyLength) / alignmentBytes) * alignmentBytes;
 }
 
-/** Writes a record at `offset`; gives the header's checksum. */
+/** Writes a record at `offset`, and returns the header's checksum. */
 export function writeRecord(
   target: Buffer,
   offset: number,
@@ -110,7 +119,10 @@ const isMeant = ({ position, through, slot, back, before, bodyLength }: RecordHe
   back < position &&
   bodyLength <= recordBodyBytesMax;
 
-/** Reads the header that begins at `offset`; `short`: the bytes end inside it. */
+/**
+ * Reads the header at `offset`. Returns `short` if the buffer ends inside it, and `bad` if it is
+ * invalid.
+ */
 export function readHeader(source: Buffer, offset: number, salt: number): HeaderReading {
   if (source.length - offset < headerBytes) return 'short';
   if (source.readUInt16LE(offset) !== magic) return 'bad';
@@ -136,12 +148,15 @@ export function readHeader(source: Buffer, offset: number, salt: number): Header
   return isMeant(header) ? header : 'bad';
 }
 
-/** Whether a damaged header is the one that had this checksum: it still stores it, or its other fields yield it. */
+/**
+ * Returns whether a damaged header originally had this checksum: either it still stores the
+ * checksum, or its other fields yield it.
+ */
 export function hadHeaderSum(header: Buffer, salt: number, sum: number): boolean {
   return header.readUInt32LE(sumAt) === sum || crc32(header.subarray(0, sumAt), salt) === sum;
 }
 
-/** Is what fills a record up to its end as it was written? */
+/** Returns whether a record's padding is all zeros. */
 export function isPadded(source: Buffer, offset: number, { bodyLength }: RecordHeader): boolean {
   const end = offset + recordBytes(bodyLength);
   for (let at = offset + headerBytes + bodyLength; at < end; at += 1) {
@@ -150,7 +165,10 @@ export function isPadded(source: Buffer, offset: number, { bodyLength }: RecordH
   return true;
 }
 
-/** The body of a record whose header was read; undefined where the bytes end inside it. */
+/**
+ * Returns the body of a record whose header was read, or undefined if the buffer ends inside the
+ * record.
+ */
 export function bodyAt(
   source: Buffer,
   offset: number,

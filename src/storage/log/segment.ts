@@ -1,11 +1,13 @@
 /**
- * Segments: the files that a write-ahead log consists of, one after the other, each named by the
- * position of its first record and headed by the log's identity and a random salt of its own.
- * `scanSegment` reads one back. What must hold: whatever the bytes are, every position from the
- * first to the last is reported once, valid or not, in order.
+ * The format of a segment, one of the consecutive files of a write-ahead log. A segment is named
+ * after the position of its first record, and its header holds the log's id and a random salt.
  *
- * Offset 0 the prefix of fileFormat.ts (16), 16 identity of the log (16), 32 first position (8),
- *        40 salt (4), 44 zeros (16), 60 checksum of all before (4), 64 the records
+ * Invariant: Whatever the bytes are, `scanSegment` reports every position from the first to the
+ * last exactly once and in order, whether valid or not.
+ *
+ * Layout, with sizes in bytes: the prefix of fileFormat.ts (16), the log's id (16), the first
+ * position (8), the salt (4), zeros (16), a checksum of everything before it (4), and the records
+ * from offset 64.
  */
 import { crc32 } from 'node:zlib';
 import { hasPrefix, readCount, writeCount, writePrefix } from '../fileFormat.ts';
@@ -27,11 +29,11 @@ const sumAt = 60;
 const digits = 16;
 export const segmentEnding = '.wal';
 
-/** More positions than this without a record are no damage of ours. */
+/** A gap of more positions than this is too large to be treated as ordinary damage. */
 export const missingMax = 1 << 20;
 
 interface SegmentHeader {
-  /** 16 bytes as hexadecimal digits: what the files of one log have in common. */
+  /** The id that all files of one log share: 16 bytes, in hexadecimal. */
   readonly log: string;
   readonly first: number;
   readonly salt: number;
@@ -40,7 +42,7 @@ interface SegmentHeader {
 export const segmentName = (first: number): string =>
   String(first).padStart(digits, '0') + segmentEnding;
 
-/** The first position of a segment by its name; undefined for any other file. */
+/** Parses the first position from a segment's name. Returns undefined for any other file. */
 export function segmentFirst(name: string): number | undefined {
   return /^\d{16}\.wal$/.test(name) ? Number(name.slice(0, digits)) : undefined;
 }
@@ -55,7 +57,7 @@ export function encodeSegmentHeader({ log, first, salt }: SegmentHeader): Buffer
   return bytes;
 }
 
-/** The header, or undefined where it is damaged; throws NewerFormat. */
+/** Returns undefined if the header is damaged. Throws `NewerFormat`. */
 export function decodeSegmentHeader(source: Buffer, name: string): SegmentHeader | undefined {
   if (!hasPrefix(source, segmentKind, name) || source.length < segmentHeaderBytes) return undefined;
   if (crc32(source.subarray(0, sumAt)) !== source.readUInt32LE(sumAt)) return undefined;
@@ -63,21 +65,24 @@ export function decodeSegmentHeader(source: Buffer, name: string): SegmentHeader
   return { log, first: readCount(source, 32), salt: source.readUInt32LE(40) };
 }
 
-/** A position as it was read back. */
+/** The result of scanning one position. */
 export interface Scanned {
   readonly position: number;
   readonly valid: boolean;
-  /** False where the file ends inside the record. */
+  /** False if the file ends inside the record. */
   readonly whole: boolean;
-  /** Of a valid record, and of one whose body alone is damaged. */
+  /** Set if the record is valid, or if only its body is damaged. */
   readonly header?: RecordHeader;
-  /** Of a valid record. */
+  /** Set if the record is valid. */
   readonly body?: Uint8Array;
-  /** Where the next one begins in the segment. */
+  /** The offset in the segment at which the next record starts. */
   readonly end: number;
 }
 
-/** What is expected of the next record: its predecessor is unknown after a damaged header. */
+/**
+ * The expected position and predecessor of the next record. The predecessor is unknown after a
+ * damaged header.
+ */
 export interface Chain {
   readonly position: number;
   readonly previous: RecordHeader | undefined;
@@ -85,9 +90,9 @@ export interface Chain {
 
 type Found =
   | { readonly kind: 'valid'; readonly header: RecordHeader; readonly body: Uint8Array }
-  /** The header is right and the body is not: where the next record begins is known. */
+  /** The header is intact but the body is not, so the start of the next record is known. */
   | { readonly kind: 'damaged'; readonly header: RecordHeader }
-  /** A record of a later position: those between are missing. */
+  /** The record has a later position than expected, so the positions in between are missing. */
   | { readonly kind: 'later'; readonly position: number }
   | { readonly kind: 'short' }
   | { readonly kind: 'bad' };
@@ -111,8 +116,8 @@ function recordAt({ bytes, salt }: Source, offset: number, { position, previous 
 }
 
 /**
- * Where the next header is that is right in itself, and of a position that the bytes skipped leave
- * room for; -1: nowhere.
+ * Searches for the next valid header whose position is plausible given the number of bytes skipped.
+ * Returns its offset, or -1.
  */
 function resync({ bytes, salt }: Source, offset: number, { position }: Chain): number {
   const from = offset + alignmentBytes;
@@ -124,7 +129,7 @@ function resync({ bytes, salt }: Source, offset: number, { position }: Chain): n
   return -1;
 }
 
-/** Reads one segment whose first record is expected to follow `start`. */
+/** Scans one segment, whose first record is expected to match `start`. */
 export function* scanSegment(source: Source, start: Chain): Generator<Scanned, Chain> {
   const { bytes } = source;
   let chain = start;
@@ -156,7 +161,7 @@ export function* scanSegment(source: Source, start: Chain): Generator<Scanned, C
   return chain;
 }
 
-/** The positions from one up to another that no record was found of. */
+/** Yields the positions from `from` up to, but excluding, `until` as invalid records. */
 export function* missing(from: number, until: number, end: number): Generator<Scanned> {
   for (let position = from; position < until; position += 1) {
     yield { position, valid: false, whole: true, end };

@@ -31,9 +31,9 @@ it('a bucket whose answer stops in its middle is given up, with the reason', asy
 });
 
 it('closing aborts running and later requests, and has forgotten finished ones', async () => {
-  const { asked, close } = limited({ bucket: 'some', prefix: '', forcePathStyle: true });
+  const { runRequest, close } = limited({ bucket: 'some', prefix: '', forcePathStyle: true });
   const signalOf = (): Promise<AbortSignal> =>
-    asked('getting a', ({ abortSignal }) => Promise.resolve(abortSignal));
+    runRequest('getting a', ({ abortSignal }) => Promise.resolve(abortSignal));
   const finished = await signalOf();
   const running = signalOf();
   close();
