@@ -1,13 +1,17 @@
-/** How long ago something was, for what must not be taken for younger than it is. */
+/** Measures elapsed time conservatively, for ages that must never be underestimated. */
 import type { Clock } from './clock.ts';
 
 export interface BothClocks {
   readonly clock: Clock;
-  /** Of the wall clock. */
+  /** Reads the wall clock. */
   readonly nowMs: () => number;
 }
 
-/** The wall clock may be set back, and the other one stands still while a machine sleeps. */
+/**
+ * Returns a function that gives the time elapsed since this call. It takes the larger of both
+ * clocks' readings, because the wall clock can be set back and the monotonic clock stops while the
+ * machine sleeps.
+ */
 export function ageFromNow({ clock, nowMs }: BothClocks): () => number {
   const sinceMs = clock.nowMs();
   const sinceWallMs = nowMs();

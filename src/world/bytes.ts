@@ -1,7 +1,9 @@
 /**
- * Bytes of messages and records: integers, texts and blobs one after the other, read back in the
- * same order. What must hold: whatever the bytes are, a reader gives a value or throws `Malformed`,
- * and never takes more memory than a small multiple of what it was given.
+ * The binary encoding of messages and records: a sequence of integers, strings and blobs, which are
+ * read back in the order written.
+ *
+ * Invariant: For any input, a reader either returns a value or throws `Malformed`, and allocates at
+ * most a small multiple of the input's size.
  */
 import { isUtf8 } from 'node:buffer';
 
@@ -11,16 +13,19 @@ export class Malformed extends Error {
 
 const nothing: Buffer = Buffer.alloc(0);
 
-/** Bytes of which writers take what they need, one after the other: each array of its own costs a microsecond. */
+/**
+ * A buffer from which successive writers take slices, because each separate allocation costs a
+ * microsecond.
+ */
 interface Slab {
   readonly bytes: Buffer;
-  /** So much of it is taken. */
+  /** The number of bytes in use. */
   taken: number;
 }
 const slabBytes = 32 << 10;
-/** With less left a slab is used no more. */
+/** A slab with less free space than this is not reused. */
 const leftMin = 1 << 10;
-/** Those that nobody writes to now. */
+/** The slabs that no writer is currently using. */
 const free: Slab[] = [];
 const freeMax = 128;
 
@@ -29,7 +34,10 @@ function giveBack(slab: Slab | undefined): void {
   if (free.length < freeMax) free.push(slab);
 }
 
-/** Texts that are no longer are written sign by sign, as long as they are ASCII: a call costs more. */
+/**
+ * ASCII strings up to this length are copied character by character, which is cheaper than a native
+ * call.
+ */
 const shortText = 64;
 
 export class ByteWriter {
@@ -74,7 +82,7 @@ export class ByteWriter {
     return this;
   }
 
-  /** A whole number from 0 to the greatest safe one, seven bits a byte. */
+  /** Writes a non-negative safe integer as a varint, with seven bits per byte. */
   count(value: number): this {
     if (!Number.isSafeInteger(value) || value < 0) throw new RangeError(`invalid count: ${value}`);
     this.#room(8);
@@ -102,7 +110,10 @@ export class ByteWriter {
     return this;
   }
 
-  /** Whether it is all ASCII, and so as long as it has signs. */
+  /**
+   * The fast path for short ASCII strings. Returns false, having written nothing, for any other
+   * string.
+   */
   #isWritten(value: string): boolean {
     const { length } = value;
     this.#room(1 + length);
@@ -117,12 +128,12 @@ export class ByteWriter {
     return true;
   }
 
-  /** Bytes of any kind. */
+  /** Writes bytes with a length prefix. */
   blob(value: Uint8Array): this {
     return this.count(value.length).raw(value);
   }
 
-  /** What another writer wrote. */
+  /** Writes bytes without a length prefix, such as the output of another writer. */
   raw(written: Uint8Array): this {
     this.#room(written.length);
     this.#bytes.set(written, this.#end);
@@ -130,7 +141,7 @@ export class ByteWriter {
     return this;
   }
 
-  /** A text or nothing. */
+  /** Writes a string or null. */
   optional(value: string | null): this {
     return value === null ? this.byte(0) : this.byte(1).text(value);
   }
@@ -141,7 +152,7 @@ export class ByteWriter {
     return this;
   }
 
-  /** What was written; the writer is empty afterwards. */
+  /** Returns the bytes written, and resets the writer. */
   take(): Buffer {
     const bytes = this.#bytes.subarray(this.#start, this.#end);
     if (this.#slab !== undefined) this.#slab.taken = this.#end;
@@ -166,7 +177,7 @@ export class ByteReader {
     return this.#bytes.length - this.#at;
   }
 
-  /** The next byte, which stays; undefined: there is none. */
+  /** Returns the next byte without consuming it, or undefined at the end. */
   peek(): number | undefined {
     return this.#bytes[this.#at];
   }
@@ -202,12 +213,15 @@ export class ByteReader {
     return this.#bytes.toString('utf8', this.#at - size, this.#at);
   }
 
-  /** A text of somebody who may write other bytes than UTF-8: several of those read as one text. */
+  /**
+   * Like `text`, but rejects invalid UTF-8. Use it for untrusted input, where different invalid
+   * byte sequences would decode to the same string.
+   */
   exactText(): string {
     const size = this.#textBytes();
     const bytes = this.#bytes.subarray(this.#at - size, this.#at);
     const text = bytes.toString('utf8');
-    // This sign stands in the place of such bytes, and may have been written itself.
+    // U+FFFD replaces invalid bytes, but may also be part of a valid string.
     if (text.includes('\ufffd') && !isUtf8(bytes))
       throw new Malformed('a string is not valid UTF-8');
     return text;
@@ -231,7 +245,7 @@ export class ByteReader {
 
   list<T>(each: (reader: this) => T): T[] {
     const size = this.count();
-    // Every element takes a byte at least.
+    // Every element takes at least one byte.
     if (size > this.left) throw new Malformed('a list is truncated');
     const values: T[] = [];
     for (let i = 0; i < size; i += 1) values.push(each(this));

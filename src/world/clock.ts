@@ -1,47 +1,50 @@
 /**
- * Time as the services see it: whole milliseconds of a clock that only moves forward, and timers
- * on it. Implementations: `realClock`, and simulated ones in tests.
+ * The clock interface that services use: monotonic time in whole milliseconds, and timers.
+ * `realClock` implements it, and tests substitute simulated clocks.
  */
 export interface Timer {
   cancel(): void;
 }
 
 export interface Clock {
-  /** Whole milliseconds since some start of its own. */
+  /** Returns whole milliseconds since an arbitrary origin. */
   nowMs(): number;
   every(periodMs: number, run: () => void): Timer;
   after(delayMs: number, run: () => void): Timer;
-  /** Once what has come in already is dealt with: work for all of it is done together. */
+  /**
+   * Runs after the pending I/O events have been handled, so that the work they cause can be
+   * batched.
+   */
   soon(run: () => void): void;
 }
 
 export { sleep } from './sleep.ts';
 
-/** Of the wall clock: it goes on while the machine is suspended, and is set now and then. */
+/** Wall-clock time, which advances while the machine is suspended and may jump. */
 export const wallMs = (): number => Date.now();
 
-/** Since this process began, with parts of milliseconds. */
+/** Fractional milliseconds since this process started. */
 export const processMs = (): number => performance.now();
 
-/** Of a clock that all processes of a machine share. */
+/** Microseconds on a monotonic clock that all processes of the machine share. */
 export const machineUs = (): number => Math.floor(Number(process.hrtime.bigint()) / 1000);
 
-/** What comes again and again comes at multiples of this, if its period is one. */
+/** Timers whose period is a multiple of this interval fire at multiples of it. */
 const gridMs = 50;
 
-/** Of the clock that all processes of a machine share, when this one's began. */
+/** The start of this process on the machine-wide clock. */
 const beganMs = machineUs() / 1_000 - processMs();
 
 interface Periodic {
   readonly periodMs: number;
   readonly run: () => void;
-  /** Counted by the machine's clock. */
+  /** On the machine-wide clock. */
   dueMs: number;
 }
 
 /**
- * Work that comes again and again is done together, and by all processes of a machine at once: each
- * waking costs a process at rest more than what it then does.
+ * Coalesces periodic timers, so that they fire together within a process and across all processes
+ * of a machine. For an idle process, each wakeup costs more than the work that it triggers.
  */
 class Rounds {
   readonly #all = new Set<Periodic>();
@@ -77,7 +80,7 @@ class Rounds {
     try {
       for (const each of this.#all) {
         if (each.dueMs > nowMs) continue;
-        // What a process missed that had no time is not done twice.
+        // Ticks that a busy process missed are skipped.
         const missed = Math.floor((nowMs - each.dueMs) / each.periodMs);
         each.dueMs += (missed + 1) * each.periodMs;
         each.run();

@@ -1,7 +1,9 @@
 /**
- * The disk as the storage sees it: files of a folder, written at positions, made durable by `sync`.
- * Implementations: `realDisk`, and simulated ones in tests, which all pass one shared suite. What
- * must hold: nothing is durable before a sync of the file, and no name before a sync of the folder.
+ * The disk interface that the storage layer uses: the files of one folder, with positional writes
+ * and explicit syncs. `realDisk` and the simulated disks in tests pass one shared test suite.
+ *
+ * Invariant: Data is guaranteed to be durable only after its file is synced, and a file's name only
+ * after the folder is synced.
  */
 import { constants } from 'node:fs';
 import { open, readdir, rename, rm } from 'node:fs/promises';
@@ -14,50 +16,59 @@ import { makeFolder } from './makeFolder.ts';
 import { storedBytes } from './storedBytes.ts';
 
 export interface DiskFile {
-  /** How many bytes were taken: a write may be short. */
+  /** Returns the number of bytes written, which may be fewer than requested. */
   write(bytes: Uint8Array, position: number): Promise<number>;
-  /** The bytes from a position on; fewer where the file ends before. */
+  /** Returns fewer than `length` bytes if the file ends early. */
   read(position: number, length: number): Promise<Uint8Array>;
   size(): Promise<number>;
   truncate(length: number): Promise<void>;
-  /** Data, and the size it needs, are durable afterwards. After it failed, nothing is known. */
+  /** Makes the data and the file size durable. After a failure, the file's contents are unknown. */
   sync(): Promise<void>;
   close(): Promise<void>;
 }
 
 export interface Disk {
   /**
-   * Opens a file for reading and writing; `create` makes an empty one and fails where one is. Of one
-   * that is synced after each write a disk may keep each write at once: then `sync` finds nothing to do.
+   * Opens a file for reading and writing. The mode `create` makes an empty file, and fails if it
+   * exists. `isSyncedOften` hints that every write is followed by a sync, so the disk may make
+   * writes synchronous and `sync` a no-op.
    */
   open(name: string, mode: 'create' | 'existing', isSyncedOften?: boolean): Promise<DiskFile>;
-  /** Of a disk that has a cache: bytes of a file, read past it; fewer where the file ends before. */
+  /**
+   * Reads from the device, bypassing the cache. Returns fewer bytes if the file ends early. Only
+   * disks with a cache implement it.
+   */
   readStored?(name: string, position: number, length: number): Promise<Uint8Array>;
-  /** Of the file system, where the disk can fill up. */
+  /** Returns the file system's free and total space. Only disks that can fill up implement it. */
   space?(): Promise<Space>;
-  /** The names in the folder, sorted. */
+  /** Returns the sorted names in the folder. */
   list(): Promise<string[]>;
   rename(from: string, to: string): Promise<void>;
   remove(name: string): Promise<void>;
-  /** Names made, renamed or removed are durable afterwards. */
+  /** Makes all earlier creations, renames and removals durable. */
   syncFolder(): Promise<void>;
   /**
-   * Takes the folder for this process under a name; gives what releases it, or undefined where a
-   * living process has it, this one included. A lock ends with the process that holds it.
+   * Locks the folder under a name, and returns the function that releases the lock. Returns
+   * undefined if a live process, including this one, holds it. A lock is released when its process
+   * exits.
    */
   lock(name: string): Promise<(() => Promise<void>) | undefined>;
 }
 
 /**
- * Each call of the system goes to another thread and back, which costs more than a small write does:
- * this flag makes one of two. Elsewhere it does not mean that the disk itself has the data.
+ * Each system call is a round trip to the thread pool, which costs more than a small write, and
+ * O_DSYNC merges the write and the sync into one call. Only on Linux does it guarantee that the
+ * data has reached the device.
  */
 const keepsWrites = process.platform === 'linux' ? constants.O_DSYNC : 0;
 
 class RealFile implements DiskFile {
   private readonly handle: FileHandle;
   private readonly keepsWrites: boolean;
-  /** Something else than writes of this handle: what was written before it, or a new length. */
+  /**
+   * Whether something that O_DSYNC does not cover needs a sync: writes from before the file was
+   * opened, or a truncation.
+   */
   private isChanged = true;
 
   constructor(handle: FileHandle, keeps: boolean) {
@@ -98,7 +109,7 @@ class RealFile implements DiskFile {
     if (this.keepsWrites && !this.isChanged) return;
     this.isChanged = false;
     await this.handle.datasync().catch((error: unknown) => {
-      // Whoever asks again is not told that all is kept.
+      // A repeated `sync` must not report success without syncing.
       this.isChanged = true;
       throw error;
     });
@@ -109,7 +120,7 @@ class RealFile implements DiskFile {
   }
 }
 
-/** The disk below a folder, which is made where it is missing. */
+/** Opens a folder as a disk, creating the folder if needed. */
 export async function realDisk(folder: string): Promise<Disk> {
   await makeFolder(folder);
   const { O_RDWR, O_CREAT, O_EXCL } = constants;

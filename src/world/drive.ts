@@ -1,7 +1,7 @@
 /**
- * The one loop that performs effects: a pure action is tried on the state, and where its guard
- * holds, the state is replaced and its outputs are performed, in order. It is the only trace point.
- * Generic in state and outputs: it knows no protocol.
+ * Runs a pure state machine and performs its effects. If an action is enabled, the runner replaces
+ * the state and performs the action's outputs in order. This is the only place where steps are
+ * traced. It is generic, and independent of any protocol.
  */
 export interface Step<S, O> {
   readonly state: S;
@@ -12,12 +12,12 @@ export interface Output {
   readonly kind: string;
 }
 
-/** One performer for each kind of output. */
+/** A handler for each kind of output. */
 export type Effects<O extends Output> = {
   readonly [K in O['kind']]: (output: Extract<O, { kind: K }>) => void;
 };
 
-/** What an action did, for a recorder of traces; told before its outputs are performed. */
+/** Reports a step to a trace recorder. It is called before the step's outputs are performed. */
 export type Trace<S, O> = (
   action: string,
   args: object,
@@ -41,7 +41,7 @@ export class Drive<S, O extends Output> {
     return this.#state;
   }
 
-  /** Whether the action was enabled, and so was taken. */
+  /** Runs an action, and returns whether it was enabled. */
   act<A extends object>(
     name: string,
     action: (state: S, args: A) => Step<S, O> | undefined,

@@ -1,14 +1,16 @@
 /**
- * What files say, read again when they were replaced. What must hold: ones that cannot be used leave the
- * last good ones in force, are told of, and are looked at again.
+ * Caches a value that is parsed from files, and reloads it when they change.
+ *
+ * Invariant: If the new contents are unusable, the last good value stays in effect, the problem is
+ * reported, and the files are checked again later.
  */
 import { readFileSync, statSync } from 'node:fs';
 import type { Timer } from './clock.ts';
 
-/** Between two looks whether a file was replaced. */
+/** The interval between checks for changed files. */
 export const lookMs = 5_000;
 
-/** As often as files are looked at. It keeps no process from ending. */
+/** Calls `run` at the polling interval. The timer does not keep the process alive. */
 export function everyLook(run: () => void): Timer {
   const timer = setInterval(run, lookMs).unref();
   return { cancel: () => clearInterval(timer) };
@@ -25,7 +27,10 @@ export class FileAgain<T> {
   #changedMs: string;
   #lookedMs = performance.now();
 
-  /** `read` throws where it cannot use them; here that is told to whoever makes this, later by `warn`. */
+  /**
+   * `read` throws if the contents are unusable. The first such error is thrown by the constructor,
+   * and later ones are passed to `warn`.
+   */
   constructor(
     paths: readonly string[],
     read: (texts: readonly string[], last?: T) => T,
@@ -51,7 +56,7 @@ export class FileAgain<T> {
     return this.#value;
   }
 
-  /** Why what is in force is not what the files say now; undefined: it is. */
+  /** The reason why the files' current contents are not in effect, or undefined if they are. */
   get unusable(): string | undefined {
     this.#look();
     return this.#unusable;
@@ -67,7 +72,7 @@ export class FileAgain<T> {
       this.#changedMs = changedMs;
       this.#unusable = undefined;
     } catch (error) {
-      // They may be written just now: the next look reads them again.
+      // The files may be in the middle of an update, so the next poll reads them again.
       const paths = this.#paths.join(' with ');
       const why = `${paths} cannot be used, so the previous contents stay in effect: ${(error as Error).message}`;
       if (why !== this.#unusable) this.#warn?.(why);

@@ -1,6 +1,9 @@
 /**
- * Frames on a stream of bytes: length, checksum, content. What must hold: a frame is given whole
- * and as it was sent, or the stream is refused; nothing larger than `frameBytesMax` is ever held.
+ * Splits a byte stream into frames, each consisting of a length, a checksum and the content.
+ *
+ * Invariants:
+ * - A frame is delivered complete and intact, or the stream is rejected.
+ * - No frame larger than `frameBytesMax` is ever buffered.
  */
 import { crc32 } from 'node:zlib';
 import { Malformed } from './bytes.ts';
@@ -19,7 +22,7 @@ export function frame(content: Uint8Array): Buffer {
 
 export class FrameReader {
   readonly #chunks: Buffer[] = [];
-  /** So much of the first chunk was read. */
+  /** The read offset in the first chunk. */
   #at = 0;
   #held = 0;
 
@@ -29,8 +32,8 @@ export class FrameReader {
   }
 
   /**
-   * The next frame that is whole; undefined: there is none. Throws `Malformed`; the reader is of no use
-   * then.
+   * Returns the next complete frame, or undefined if there is none yet. After it throws
+   * `Malformed`, the reader is unusable.
    */
   next(): Buffer | undefined {
     if (this.#held < headBytes) return undefined;
@@ -52,12 +55,12 @@ export class FrameReader {
     return content;
   }
 
-  /** A frame has begun and is not whole yet. */
+  /** Whether part of a frame is buffered. */
   get isPartial(): boolean {
     return this.#held > 0;
   }
 
-  /** The first chunk, with so much that was not read. */
+  /** Returns the first chunk, merging all chunks if it has fewer than `bytes` unread bytes. */
   #first(bytes: number): Buffer {
     const [first] = this.#chunks;
     if (first !== undefined && first.length - this.#at >= bytes) return first;

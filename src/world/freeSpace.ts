@@ -1,4 +1,7 @@
-/** How much room the disk below a folder has, for who may not be root. */
+/**
+ * Reports the size of a folder's file system, and the space that is available to unprivileged
+ * users.
+ */
 import { statfs } from 'node:fs/promises';
 
 export interface Space {

@@ -1,18 +1,19 @@
 /**
- * A lock that the kernel holds for this process: it ends with the process, however that ends, and is
- * seen from every container that shares the folder, where process ids mean nothing. Node has no call
- * for it; the embedded store takes one on opening, so a store of nothing is opened whose lock file
- * is the file in question, by a second name.
+ * A file lock that the kernel holds for this process. It is released however the process exits, and
+ * is visible from every container that shares the folder, where process ids are meaningless.
+ *
+ * Node has no API for such locks, but LevelDB takes one on opening. We therefore open an empty
+ * LevelDB whose lock file is a hard link to the file that we want to lock.
  */
 import { ClassicLevel } from 'classic-level';
 import { link, mkdtemp, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 
-/** What the embedded store locks, in its folder. */
+/** The file that LevelDB locks in its folder. */
 const lockName = 'LOCK';
 
 export interface KernelLock {
-  /** Whether a path names the locked file; another one may have taken its place. */
+  /** Returns whether `path` still names the locked file, which may have been replaced. */
   isAt(path: string): Promise<boolean>;
   release(): Promise<void>;
 }
@@ -27,9 +28,9 @@ const orMissing = (error: unknown): undefined => {
 };
 
 /**
- * The file must be none that this process has locked already: the kernel would give it the lock a
- * second time, and take both away with the first that ends. `aside`: where the store may lie until
- * this returns, on the same disk.
+ * Locks a file. This process must not have locked it already: the kernel would grant the lock
+ * again, and release both with the first. `aside` is the path prefix of a temporary folder on the
+ * same file system, which exists until the call returns.
  */
 export async function kernelLock(
   path: string,
@@ -46,7 +47,8 @@ export async function kernelLock(
       ({ cause }: Error) => cause as Error,
     );
     if (hasCode(failure, 'LEVEL_LOCKED')) return 'taken';
-    // Whoever has the lock by now may sweep this away; the store then made and locked another file.
+    // The current lock holder may have deleted the temporary folder, in which case LevelDB created
+    // and locked a different file.
     if (file === undefined || (await fileAt(pinned)) !== file) {
       await store.close();
       return 'missing';
@@ -58,7 +60,7 @@ export async function kernelLock(
   }
 }
 
-/** Which file a path names. */
+/** Returns the device and inode of a path, or undefined if it does not exist. */
 async function fileAt(path: string): Promise<string | undefined> {
   const found = await stat(path, { bigint: true }).catch(orMissing);
   return found && `${found.dev} ${found.ino}`;

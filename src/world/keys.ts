@@ -1,8 +1,10 @@
 /**
- * Who a process is, to the others of its region: a private key, its certificate, and the authorities
- * whose certificates it believes, in one PEM file. What must hold: a file that was replaced counts for
- * all links made five seconds after it; one that cannot be used, or is another process's, leaves the
- * last good one in force.
+ * The TLS credentials with which a process authenticates within its region. One PEM file holds its
+ * private key, its certificate and the certificate authorities (CAs) that it trusts.
+ *
+ * Invariants:
+ * - A replaced file applies to all connections made at least five seconds later.
+ * - If the new file is unusable or belongs to another process, the last good one stays in effect.
  */
 import { X509Certificate } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
@@ -12,7 +14,7 @@ import { FileAgain } from './fileAgain.ts';
 export const keyRoles = ['node', 'control', 'client', 'metadata'] as const;
 export type KeyRole = (typeof keyRoles)[number];
 
-/** Of whom a certificate speaks. */
+/** The subject of a certificate. */
 export interface Identity {
   readonly region: string;
   readonly role: KeyRole;
@@ -21,26 +23,29 @@ export interface Identity {
 
 export interface KeyRing {
   readonly identity: Identity;
-  /** When its certificate ends, or the authority that made it, by the wall clock. */
+  /** The wall-clock time at which the certificate or its CA expires, whichever is earlier. */
   readonly endsMs: number;
-  /** Others that have no keys yet are spoken to all the same: while a region gets its keys. */
+  /**
+   * Whether TLS is optional, so that peers without keys are still accepted. This is used while keys
+   * are rolled out to a region.
+   */
   readonly isOffered: boolean;
-  /** For node:tls; another object where the file was replaced. */
+  /** The options for node:tls. A new object replaces this one when the file changes. */
   readonly secure: SecureContextOptions;
-  /** Why its file, as it is now, is not in force. */
+  /** The reason why the key file's current contents are not in effect. */
   readonly unusable?: string | undefined;
-  /** Whether one of the authorities that it believes now has made a certificate. */
+  /** Returns whether a currently trusted CA issued the certificate. */
   believes(certificate: X509Certificate): boolean;
 }
 
-/** A file that holds no usable key; the message says why. */
+/** A key file is unusable. The message gives the reason. */
 export class BadKeys extends Error {
   override readonly name = 'BadKeys';
 }
 
 const blocks = /-----BEGIN ([A-Z ]+)-----[^-]+-----END \1-----/g;
 
-/** Of what a certificate tells of its owner; undefined: no process of a region. */
+/** Parses a certificate's subject. Returns undefined if it does not identify a triad process. */
 export function identityOf(subject: PeerCertificate['subject'] | undefined): Identity | undefined {
   const { O: region, OU: unit, CN: name } = subject ?? {};
   const role = keyRoles.find((one) => one === unit);
@@ -49,7 +54,7 @@ export function identityOf(subject: PeerCertificate['subject'] | undefined): Ide
   return { region, role, name };
 }
 
-/** As OpenSSL prints it, a line for each part. */
+/** Parses the subject from OpenSSL's format, which has one line per attribute. */
 function subjectOf(certificate: X509Certificate): PeerCertificate['subject'] {
   const parts = certificate.subject.split('\n').map((line) => {
     const at = line.indexOf('=');
@@ -80,7 +85,7 @@ export function readKeys(pem: string, isOffered = false): KeyRing {
   if (identity === undefined)
     throw new BadKeys('its certificate does not identify a triad process');
   const secure = { key, cert: own, ca: authorities, minVersion: 'TLSv1.3' } as const;
-  // Throws where they do not belong together.
+  // Throws if the key does not match the certificate.
   createSecureContext(secure);
   const believed = authorities.map((text) => new X509Certificate(text));
   const makersOf = (made: X509Certificate): readonly X509Certificate[] =>
@@ -89,10 +94,12 @@ export function readKeys(pem: string, isOffered = false): KeyRing {
   return { identity, endsMs, isOffered, secure, believes: (other) => makersOf(other).length > 0 };
 }
 
-/** Of a server that anybody may call, and its key. */
+/**
+ * Loads the certificate and key of a public server, which does not authenticate its clients by TLS.
+ */
 export function readCertificate([cert = '', key = '']: readonly string[]): SecureContextOptions {
   const secure = { cert, key, minVersion: 'TLSv1.2' } as const;
-  // Throws where they do not belong together.
+  // Throws if the key does not match the certificate.
   createSecureContext(secure);
   return secure;
 }
@@ -100,7 +107,7 @@ export function readCertificate([cert = '', key = '']: readonly string[]): Secur
 export const sameIdentity = (a: Identity, b: Identity): boolean =>
   a.region === b.region && a.role === b.role && a.name === b.name;
 
-/** Of a file, which is read again when it was replaced. */
+/** A key ring that is loaded from a file, and reloaded when the file changes. */
 export class KeyFile implements KeyRing {
   readonly #file: FileAgain<KeyRing>;
   readonly isOffered: boolean;

@@ -1,7 +1,10 @@
 /**
- * A lock that a process has by a file, for as long as it lives: see kernelLock.ts. What must hold: of
- * all who try at once, from whatever container, at most one gets it; who does not changes nothing;
- * and only who has the lock of a file replaces or removes it.
+ * A lock file that a process holds for as long as it lives. See kernelLock.ts.
+ *
+ * Invariants:
+ * - At most one of any concurrent contenders gets the lock, even across containers.
+ * - A contender that fails changes nothing.
+ * - Only the holder of a file's lock replaces or removes that file.
  */
 import { randomUUID } from 'node:crypto';
 import { link, readdir, readFile, realpath, rename, rm, writeFile } from 'node:fs/promises';
@@ -11,12 +14,15 @@ import type { KernelLock } from './kernelLock.ts';
 import { hasOwner, ownerText } from './lockOwner.ts';
 import { refuseNetworkFolder } from './networkFolder.ts';
 
-/** What this process holds, or tries to: a second try from within must fail too. */
+/**
+ * The locks that this process holds or is acquiring. A second attempt from the same process must
+ * fail too.
+ */
 const held = new Set<string>();
-/** Each fails only where another one took the lock, or let it go, at the same moment. */
+/** An attempt is repeated only if another process took or released the lock at the same moment. */
 const attemptsMax = 100;
 
-/** Gives what releases the lock, or undefined where a living process holds it. */
+/** Returns the function that releases the lock, or undefined if a live process holds it. */
 export async function lockFile(path: string): Promise<(() => Promise<void>) | undefined> {
   const folder = await realpath(dirname(path));
   const name = join(folder, basename(path));
@@ -63,27 +69,32 @@ async function take(name: string): Promise<KernelLock | undefined> {
       await sweep(name);
       return lock;
     }
-    // A dead process left it: as long as its lock is ours nobody else replaces it.
+    // A dead process left this file. No other process can replace it while we hold its kernel lock.
     if (isThere) await putInPlace(name, mine, rename);
     await lock.release();
   }
-  // Whoever was faster each time has it.
+  // Another process won every race, so treat the lock as held.
   return undefined;
 }
 
-/** What was killed while it tried left its files; one that tries now tries again, and is refused. */
+/**
+ * Deletes the temporary files of contenders that were killed. A live contender that loses its files
+ * retries, and finds the lock held.
+ */
 async function sweep(name: string): Promise<void> {
   const left = (await readdir(dirname(name))).filter((each) => {
     return each.startsWith(`${basename(name)}.`);
   });
   for (const each of left) {
     const gone = rm(join(dirname(name), each), { recursive: true, force: true });
-    // It is written to at this moment: another time.
+    // A contender is writing to it right now, so leave it for a later cleanup.
     await gone.catch(() => undefined);
   }
 }
 
-/** A lock file, whole from the start; where somebody was faster, it is theirs. */
+/**
+ * Creates or replaces the lock file atomically. Losing a race to another process is not an error.
+ */
 async function putInPlace(name: string, text: string, put: typeof link): Promise<void> {
   const next = `${name}.${randomUUID()}`;
   try {

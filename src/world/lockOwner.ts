@@ -1,22 +1,28 @@
 /**
- * What a lock file says of the process that has it. The kernel's lock decides, but the kernel drops
- * it when its own process closes the file once more, as by copying the folder; and earlier programs
- * had this alone. What must hold: they are noticed while they run, from other containers too, and
- * notice ours.
+ * Writes and checks the owner that a lock file records. The kernel lock is the primary mechanism,
+ * but the kernel drops it if the holder closes any other descriptor of the file, for example by
+ * copying the folder. Earlier versions also relied on the file's contents alone.
+ *
+ * Invariant: This version and earlier ones detect each other's running processes, even from other
+ * containers.
  */
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { hasCode, kernelLock } from './kernelLock.ts';
 
 /**
- * Earlier programs read a process id and its start: they take process 0 for one that lives, wherever
- * they look from. After a process of ours was killed they refuse the folder until the file is gone.
+ * Returns the lock file's contents for this process. Earlier versions parse a process id and a
+ * start time, and consider process 0 alive from any container. If this process is killed, they
+ * therefore reject the folder until the file is removed.
  */
 export async function ownerText(): Promise<string> {
   return `0 kernel:${process.pid}:${await startOf(process.pid)}\n`;
 }
 
-/** Whether a living process stands behind a lock file: its text, and the folder where it lies. */
+/**
+ * Returns whether a live process owns the lock file that contains `text` and is located in
+ * `folder`.
+ */
 export async function hasOwner(text: string, folder: string): Promise<boolean> {
   const [, pid, started] = /^0 kernel:(\d+):(\S+)\n$/.exec(text) ?? [];
   if (pid === undefined) return heldByEarlier(text, folder);
@@ -29,7 +35,8 @@ async function heldByEarlier(text: string, folder: string): Promise<boolean> {
     const now = await startOf(Number(pid));
     if (now !== '' && (now === started || now === 'unknown')) return true;
   }
-  // Their store of items had a lock of the kernel's always: that of a node, or of a region's nodes.
+  // Earlier versions always held a kernel lock on their item stores, so probe the store of this
+  // node, or those of a region's nodes.
   const below = await readdir(folder, { withFileTypes: true });
   const nodes = below.filter((each) => each.isDirectory()).map(({ name }) => name);
   for (const node of ['.', ...nodes]) {
@@ -44,11 +51,14 @@ async function heldByEarlier(text: string, folder: string): Promise<boolean> {
   return false;
 }
 
-/** When a process started, where the system tells; it is empty for one that is gone. */
+/**
+ * Returns a process's start time, '' if the process is gone, or 'unknown' if the system does not
+ * report it.
+ */
 async function startOf(pid: number): Promise<string> {
   try {
     const stat = await readFile(`/proc/${pid}/stat`, 'utf8');
-    // The command's name, in parentheses, may itself hold spaces.
+    // The command name, in parentheses, may itself contain spaces.
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
     return 'ZX'.includes(fields[0] ?? 'X') ? '' : (fields[19] ?? '');
   } catch {

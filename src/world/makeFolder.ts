@@ -1,14 +1,17 @@
 /**
- * Makes a folder, and those above it that are missing. What must hold: it ends, also where a file
- * system takes no new names and calls them missing (Node's own recursive mkdir does not, on /proc); a
- * folder that was made is still there after a power failure, and so is what is synced in it.
+ * Creates a folder and its missing parents durably.
+ *
+ * Invariants:
+ * - The call terminates even if the file system rejects new names with ENOENT. Node's recursive
+ *   mkdir loops forever in that case, for example on /proc.
+ * - A created folder survives a power failure, and so do the files that are synced in it.
  */
 import { mkdir, open, rmdir, stat } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 
 const isMissing = (error: unknown): boolean => (error as NodeJS.ErrnoException).code === 'ENOENT';
 
-/** Gives the folders that this very call made, the deepest first. */
+/** Returns the folders that this call created, deepest first. */
 export async function makeFolder(path: string): Promise<readonly string[]> {
   const missing: string[] = [];
   for (let at = resolve(path); ; at = dirname(at)) {
@@ -35,12 +38,15 @@ export async function makeFolder(path: string): Promise<readonly string[]> {
   return made;
 }
 
-/** Takes back what `makeFolder` gave, as far as it is empty: somebody else may have moved in since. */
+/**
+ * Removes the folders that `makeFolder` created, but only if they are empty, since another process
+ * may be using them by now.
+ */
 export async function unmakeFolders(made: readonly string[]): Promise<void> {
   for (const each of made) await rmdir(each).catch(() => undefined);
 }
 
-/** Where this user may not read the folder above, or its file system syncs none, that has to do. */
+/** Does nothing if this user cannot read the folder, or if its file system cannot sync folders. */
 async function syncFolder(path: string): Promise<void> {
   const handle = await open(path).catch(() => undefined);
   try {

@@ -1,4 +1,7 @@
-/** A disk that keeps nothing beyond its process: for trials, and regions in memory. */
+/**
+ * An in-memory disk, whose contents are lost when the process exits. It backs tests and in-memory
+ * regions.
+ */
 import type { Disk, DiskFile } from './disk.ts';
 
 class MemoryFile implements DiskFile {

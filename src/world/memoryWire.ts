@@ -16,7 +16,7 @@ class MemoryLink implements Link {
     this.#receive = (content) => events.frame(content, this);
   }
 
-  /** Returns the client's end. */
+  /** Creates a connected pair of links, and returns the client's end. */
   static between(client: LinkEvents, server: LinkEvents): MemoryLink {
     const link = new MemoryLink(client);
     link.#peer = new MemoryLink(server);

@@ -1,10 +1,10 @@
 /**
- * Tells whether a folder lies on a network file system. There another machine may write beside us:
- * its kernel does not know what ours has locked, and an fsync may promise what it does not keep.
+ * Detects whether a folder is on a network file system. Those are unsafe: another machine may write
+ * to the folder without seeing our kernel's locks, and fsync may not guarantee durability.
  */
 import { readFile, stat, statfs } from 'node:fs/promises';
 
-/** By the number that Linux gives their kind. */
+/** Network file systems, by their Linux magic number. */
 const networkKinds: ReadonlyMap<number, string> = new Map([
   [0x69_69, 'nfs'],
   [0x51_7b, 'smb'],
@@ -21,9 +21,9 @@ const networkKinds: ReadonlyMap<number, string> = new Map([
   [0x73_75_72_45, 'coda'],
 ]);
 
-/** Programs make these: what kind it is stands in the list of mounts alone. */
+/** FUSE file systems share one magic number, so only the mount table reveals their type. */
 const fuse = 0x65_73_55_46;
-/** Those known to lie on disks of this machine, or of the one that it runs in. */
+/** The FUSE types that are known to use the disks of this machine or of its host. */
 const localPrograms = /^(fuseblk|virtiofs|fuse\.(fuse-overlayfs|bindfs|mergerfs|gocryptfs|encfs))$/;
 
 export class NetworkFolder extends Error {
@@ -42,14 +42,17 @@ export async function refuseNetworkFolder(folder: string): Promise<void> {
   );
 }
 
-/** `mounts` is Linux's mountinfo, `device` the number of the folder's; undefined: it is local. */
+/**
+ * Returns the type of a network file system, or undefined for a local one. `mounts` is the contents
+ * of Linux's mountinfo, and `device` is the folder's device number.
+ */
 export function networkKind(type: number, mounts: string, device: number): string | undefined {
   if (type !== fuse) return networkKinds.get(type >>> 0);
   const number = BigInt(device);
   const major = ((number >> 8n) & 0xfffn) | ((number >> 32n) & ~0xfffn);
   const minor = (number & 0xffn) | ((number >> 12n) & 0xffffff00n);
   const mount = mounts.split('\n').find((line) => line.split(' ')[2] === `${major}:${minor}`);
-  // After a lone dash: the kind, what is mounted, and options.
+  // The fields after the lone dash are the type, the mount source and the options.
   const kind = mount?.split(' - ')[1]?.split(' ')[0] ?? 'fuse';
   return localPrograms.test(kind) ? undefined : kind;
 }

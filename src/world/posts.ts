@@ -1,4 +1,8 @@
-/** Texts that are posted to other servers, over connections that are kept. What must hold: each ends in time. */
+/**
+ * Sends HTTP POST requests to other servers over keep-alive connections.
+ *
+ * Invariant: Every request has a timeout.
+ */
 import { Agent, request } from 'undici';
 
 const answerBytesMax = 32 << 20;
@@ -13,7 +17,7 @@ export interface Post {
 export class Posts {
   readonly #agent = new Agent({ maxResponseSize: answerBytesMax, connections: connectionsMax });
 
-  /** It follows no redirection. */
+  /** Redirects are not followed. */
   async post(
     url: URL,
     { headers, body, timeoutMs }: Post,

@@ -1,6 +1,6 @@
 /**
- * Values in the order in which they came, taken from the front. A Map or a Set that is emptied so looks
- * for its first entry past all that were there before: with 100,000 of them that takes 100 µs.
+ * A FIFO queue. A Map or Set is too slow for this, because finding its first entry skips over all
+ * deleted ones, which takes 100 µs after 100,000 deletions.
  */
 export class Queue<T> {
   #values: T[] = [];
@@ -11,17 +11,17 @@ export class Queue<T> {
     return this.#values.length - this.#first;
   }
 
-  /** The place of the next one: all that were ever added have one, counted from 0. */
+  /** The index of the first value. Indexes count all values ever added, from 0. */
   get start(): number {
     return this.#taken;
   }
 
-  /** The next one to be taken. */
+  /** The value at the front of the queue. */
   get first(): T | undefined {
     return this.#values[this.#first];
   }
 
-  /** The one at a place; undefined where it was taken, or is not there yet. */
+  /** Returns the value at an index, or undefined if it was removed or has not been added yet. */
   at(place: number): T | undefined {
     return place < this.#taken ? undefined : this.#values[this.#first + place - this.#taken];
   }
@@ -40,7 +40,10 @@ export class Queue<T> {
     return first;
   }
 
-  /** From now on it has what another one has before a place, at the same places. */
+  /**
+   * Replaces the contents with the values of `other` before the index `end`, preserving their
+   * indexes.
+   */
   copy(other: Queue<T>, end: number): void {
     this.#values = other.#values.slice(other.#first, other.#first + end - other.#taken);
     this.#first = 0;
@@ -52,7 +55,7 @@ export class Queue<T> {
     this.#first = 0;
   }
 
-  /** Only those stay for which it is true, and have other places. */
+  /** Removes the values that fail the predicate, which changes the indexes of the rest. */
   keep(isKept: (value: T) => boolean): void {
     this.#drop();
     this.#values = this.#values.filter(isKept);
@@ -62,7 +65,7 @@ export class Queue<T> {
     return this.from(this.#taken);
   }
 
-  /** Those from a place on. */
+  /** Yields the values from an index on. */
   *from(place: number): Generator<T> {
     const first = this.#first + Math.max(0, place - this.#taken);
     for (let at = first; at < this.#values.length; at += 1) yield this.#values[at]!;

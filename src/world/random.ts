@@ -1,17 +1,20 @@
 /**
- * Where names and tokens come from that nobody else may have. One source for the whole process, and
- * not an argument of whoever makes a name: what counts is only that no two are alike. A simulated
- * world puts its own in its place, which gives the same bytes for the same seed.
+ * The source of randomness for unique names and tokens. It is global to the process instead of
+ * being passed as an argument, because callers need only uniqueness. The simulator substitutes a
+ * seeded, deterministic source.
  */
 import { randomBytes as systemBytes } from 'node:crypto';
 
 export type RandomSource = (length: number) => Buffer;
 
-/** The system is asked for so many bytes at once: each time takes it as long as it takes to hash 1 KB. */
+/**
+ * Random bytes are fetched in blocks of this size, because each call to the system costs as much as
+ * hashing 1 KB.
+ */
 const pooledBytes = 4_096;
 let pool: Buffer = Buffer.alloc(0);
 
-/** No bytes are given twice. */
+/** No bytes are returned twice. */
 function pooled(length: number): Buffer {
   if (length > pooledBytes) return systemBytes(length);
   if (length > pool.length) pool = systemBytes(pooledBytes);
@@ -22,7 +25,7 @@ function pooled(length: number): Buffer {
 
 let source: RandomSource = pooled;
 
-/** From now on all randomness is drawn from here; gives what puts the one before back. */
+/** Replaces the source of all randomness, and returns a function that restores the previous one. */
 export function drawFrom(other: RandomSource): () => void {
   const before = source;
   source = other;
@@ -35,10 +38,10 @@ export const randomBytes: RandomSource = (length) => source(length);
 
 const uuidBytes = 16;
 
-/** A name of 128 random bits. */
+/** Returns 128 random bits in hexadecimal. */
 export const randomName = (): string => randomBytes(uuidBytes).toString('hex');
 
-/** A whole number from 0 on, below `bound`, which is 2 ** 32 at most. */
+/** Returns a random integer from 0 up to, but excluding, `bound`, which must be at most 2 ** 32. */
 export function randomBelow(bound: number): number {
   return Math.floor((randomBytes(4).readUInt32LE() / 2 ** 32) * bound);
 }

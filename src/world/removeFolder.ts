@@ -1,4 +1,4 @@
-/** Removes a folder with all that is in it; none there is as good. */
+/** Removes a folder recursively. A missing folder is not an error. */
 import { rm } from 'node:fs/promises';
 
 export const removeFolder = (path: string): Promise<void> =>

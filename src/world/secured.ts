@@ -1,7 +1,10 @@
 /**
- * Connections whose both ends prove by certificates that they are of one region. What must hold:
- * nothing is read from one that has not, except where keys are only offered, since others do not have
- * theirs yet; one that does not come to the point is dropped, and so is one whose authority is forgotten.
+ * Mutual TLS between the processes of a region.
+ *
+ * Invariants:
+ * - Nothing is read from an unauthenticated peer, unless TLS is optional because keys are still
+ *   being rolled out.
+ * - A connection is dropped if its handshake times out, or if its CA is no longer trusted.
  */
 import { X509Certificate } from 'node:crypto';
 import { connect } from 'node:net';
@@ -13,21 +16,27 @@ import { identityOf } from './keys.ts';
 import type { Identity, KeyRing, KeyRole } from './keys.ts';
 import type { Address } from './wire.ts';
 
-/** The first byte of TLS. A frame begins with its length, and none is so long. */
+/**
+ * The first byte of a TLS handshake. A plain frame starts with the low byte of its length instead,
+ * so a first frame whose length is 22 modulo 256 is mistaken for TLS.
+ */
 const handshake = 0x16;
 
-/** Whose certificate the other end has shown. */
+/** Returns the identity in the peer's certificate. */
 export const peerIdentity = (socket: TLSSocket): Identity | undefined =>
   identityOf((socket.getPeerCertificate() as Partial<PeerCertificate>).subject);
 
 /**
- * Ends a connection once the authority of its other end is believed no more: certificates are checked in
- * the handshake alone, and a link may last for months.
+ * Closes a connection once its peer's CA is no longer trusted. TLS checks certificates only during
+ * the handshake, and a connection may last for months.
  */
 export function whileBelieved(socket: TLSSocket, keys: KeyRing): void {
   const { raw } = socket.getPeerCertificate() as Partial<PeerCertificate>;
   if (raw === undefined || socket.destroyed) return;
-  /** None at first: the file may have been replaced during the handshake. */
+  /**
+   * Initially undefined, so that the first poll checks: the key file may have changed during the
+   * handshake.
+   */
   let checked: KeyRing['secure'] | undefined;
   const looks = everyLook(() => {
     if (keys.secure === checked) return;
@@ -38,18 +47,24 @@ export function whileBelieved(socket: TLSSocket, keys: KeyRing): void {
 }
 
 export interface Gate {
-  /** To be given every socket that comes in. */
+  /** Must be called with every incoming socket. */
   readonly enter: (socket: Socket) => void;
-  /** Drops those that have not proved themselves yet. */
+  /** Drops the connections that have not authenticated yet. */
   close(): void;
 }
 
-/** Without an identity: the other end has no keys, and needs none. */
+/**
+ * Receives an accepted socket. The identity is absent if the peer has no keys and none are
+ * required.
+ */
 export type Taken = (socket: Socket, identity?: Identity) => void;
 
 export function gate(keys: KeyRing | undefined, patienceMs: number, taken: Taken): Gate {
   if (keys === undefined) return { enter: (socket) => taken(socket), close: () => undefined };
-  /** By the port of the other end: what is encrypted is another socket than the one that came in. */
+  /**
+   * Sockets in their handshake, keyed by remote address, because the TLS socket is a different
+   * object from the incoming one.
+   */
   const waiting = new Map<string, Socket>();
   let { secure } = keys;
   const server = createServer({
@@ -89,7 +104,7 @@ export function gate(keys: KeyRing | undefined, patienceMs: number, taken: Taken
 const remoteOf = ({ remoteAddress, remotePort }: Socket): string =>
   `${remoteAddress}:${remotePort}`;
 
-/** Looks at it, and leaves it where it is. */
+/** Passes the socket's first byte to the callback without consuming it. */
 function firstByte(socket: Socket, patienceMs: number, seen: (byte: number) => void): void {
   const drop = (): void => void socket.destroy();
   socket.on('error', drop);
@@ -105,8 +120,8 @@ function firstByte(socket: Socket, patienceMs: number, seen: (byte: number) => v
 }
 
 /**
- * A connection to a process of one of these roles, of the same region. `taken` makes something of it
- * before anything else can happen to it.
+ * Connects to a process of the same region that has one of the given roles. `taken` is called
+ * synchronously on connection, before any other event can fire on the socket.
  */
 export async function dial<T>(
   address: Address,
@@ -130,10 +145,16 @@ export async function dial<T>(
   });
 }
 
-/** Where bytes come in first, of all sockets one after the other: else each read takes memory of this size. */
+/**
+ * The read buffer that all sockets share. Without it, every read would allocate a buffer of this
+ * size.
+ */
 const readInto = Buffer.allocUnsafeSlow(64 << 10);
 
-/** A connection whose data pass by its stream, at half of the cost: whoever listens takes them as they come. */
+/**
+ * Opens a connection that emits its data directly. Bypassing the stream halves the cost, but
+ * listeners must consume data as it arrives.
+ */
 function readAtOnce(address: Address): Socket {
   const callback = (bytes: number): boolean => {
     socket.emit('data', Buffer.from(readInto.subarray(0, bytes)));
@@ -146,11 +167,14 @@ function readAtOnce(address: Address): Socket {
 interface DialOptions {
   readonly keys: KeyRing | undefined;
   readonly roles: readonly KeyRole[];
-  /** Whoever does not take a connection within this time is as good as away. */
+  /** A peer that does not accept the connection within this time is considered unavailable. */
   readonly patienceMs: number;
 }
 
-/** In place of the check of host names: who a process is stands in its certificate, not where. */
+/**
+ * Replaces the TLS host name check, because a process is identified by the region and role in its
+ * certificate, not by its address.
+ */
 export const ofRegion =
   (
     { identity: { region } }: KeyRing,

@@ -1,4 +1,4 @@
-/** Waiting on any clock, for code that must not import the real one. */
+/** Sleeps on any clock. This is a separate module for code that must not import the real clock. */
 import type { Clock } from './clock.ts';
 
 /** Resolves after `delayMs`, or as soon as `signal` aborts. It never rejects: callers check the signal. */

@@ -1,12 +1,13 @@
 /**
- * The bytes of a file as its device has them. A file that is read now and then stays in the page cache
- * for ever, and an ordinary read never learns what has become of it below. What must hold: where a
- * system has no way past its cache, the bytes are read all the same.
+ * Reads a file from its device, bypassing the page cache. A file that is read regularly stays
+ * cached indefinitely, so an ordinary read would never notice corruption on the device.
+ *
+ * Invariant: If the system has no direct I/O, the read falls back to the cache instead of failing.
  */
 import { constants } from 'node:fs';
 import { open } from 'node:fs/promises';
 
-/** Places in the file and in memory are multiples of this, which is one of every size of a block. */
+/** The alignment of file offsets and buffers. It is a multiple of every block size. */
 const pageBytes = 1 << 16;
 const pagesAtOnce = 16;
 const direct = process.platform === 'linux' ? constants.O_DIRECT : 0;
@@ -15,16 +16,19 @@ declare const WebAssembly: {
   readonly Memory: new (pages: { initial: number; maximum: number }) => { buffer: ArrayBuffer };
 };
 
-/** One that no read is using. */
+/** An aligned buffer that no read is currently using. */
 let spare: Buffer | undefined;
 
-/** No other memory that Node hands out is sure to begin at a page; undefined: there is none to be had. */
+/**
+ * WebAssembly memory is the only page-aligned memory that Node guarantees. Returns undefined if it
+ * is unavailable.
+ */
 function alignedBuffer(): Buffer | undefined {
   try {
     const pages = { initial: pagesAtOnce, maximum: pagesAtOnce };
     return Buffer.from(new WebAssembly.Memory(pages).buffer);
   } catch {
-    // The process runs without WebAssembly, or with a limit on its addresses.
+    // The process runs without WebAssembly, or with a limited address space.
     return undefined;
   }
 }
@@ -57,14 +61,14 @@ async function readThrough(
   }
 }
 
-/** Fewer where the file ends before. */
+/** Returns fewer bytes if the file ends early. */
 export async function storedBytes(path: string, part: Part): Promise<Buffer> {
   const aligned = spare ?? alignedBuffer();
   spare = undefined;
   try {
     if (aligned !== undefined) return await readThrough(aligned, { path, flags: direct }, part);
   } catch (error) {
-    // So says a file system that has no such reads.
+    // EINVAL means that the file system does not support direct I/O.
     if ((error as NodeJS.ErrnoException).code !== 'EINVAL') throw error;
   } finally {
     spare = aligned;

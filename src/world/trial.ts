@@ -1,16 +1,16 @@
 /**
- * Tries something in a process of its own, which may be ended by it: a library that aborts on what it
- * finds on the disk would take this one with it.
+ * Runs a script in a child process, so that a library that aborts on corrupted data cannot crash
+ * this process.
  */
 import { spawn } from 'node:child_process';
 
-/** How that process ended. */
+/** How the child process exited. */
 export interface Trial {
   readonly code: number | null;
   readonly signal: string | null;
 }
 
-/** `script`: CommonJS; its arguments begin at `process.argv[1]`. */
+/** `script` is CommonJS source, and its arguments start at `process.argv[1]`. */
 export function tryApart(script: string, args: readonly string[]): Promise<Trial> {
   return new Promise((done, failed) => {
     const child = spawn(process.execPath, ['-e', script, ...args], { stdio: 'ignore' });

@@ -1,8 +1,12 @@
 /**
- * The network as the services see it: links that carry frames, in order, until they close; what is
- * lost with a link is lost. Implementations: `realWire`, and simulated ones in tests. What must
- * hold: a link that brings anything but frames closes, and nothing else happens; what a slow peer
- * does not take is bounded, and one that stops in the middle of a frame is dropped.
+ * The network interface that services use. A link carries frames in order until it closes, and
+ * frames in flight at that point are lost. `realWire` implements it, and tests substitute simulated
+ * networks.
+ *
+ * Invariants:
+ * - Malformed input closes its link and has no other effect.
+ * - The data buffered for a slow peer is bounded.
+ * - A peer that stalls in the middle of a frame is dropped.
  */
 import { createServer } from 'node:net';
 import type { Socket } from 'node:net';
@@ -18,21 +22,25 @@ export interface Address {
 
 export interface LinkEvents {
   readonly frame: (content: Buffer, link: Link) => void;
-  /** Once, however it ended; `reason` where this side closed it for cause. */
+  /**
+   * Called exactly once, however the link closed. `reason` is set if this side closed it because of
+   * an error.
+   */
   readonly closed: (link: Link, reason?: string) => void;
 }
 
 export interface Link {
   /**
-   * Leaves at once, in a write of its own: who has more to say in one turn says it together. False where
-   * the peer has not taken enough of what was sent: this frame is not sent. */
+   * Sends a frame immediately in its own write, so callers should batch their messages. Returns
+   * false and drops the frame if the link is closed or too much unsent data is buffered.
+   */
   send(content: Uint8Array): boolean;
-  /** Frames go to this one from now on, and no more to the one that the link began with. */
+  /** Replaces the link's original frame handler. */
   heardBy(frame: (content: Buffer) => void): void;
-  /** With a reason at once; else what was sent leaves first. */
+  /** With a reason, closes immediately. Without one, first flushes the data already sent. */
   close(reason?: string): void;
   readonly remote: string;
-  /** Who the other end has proved to be; undefined: this link goes without keys. */
+  /** The peer's authenticated identity, or undefined if the link does not use TLS. */
   readonly identity?: Identity;
 }
 
@@ -46,13 +54,16 @@ export interface Wire {
   connect(address: Address, events: LinkEvents): Promise<Link>;
 }
 
-/** What may wait to be taken by one peer. */
+/** The limit on data buffered for one peer. */
 const unsentBytesMax = 64 << 20;
 
-/** A link on which nobody spoke for so long is asked by the system whether its other end is there. */
+/** The idle time after which TCP keep-alive probes start. */
 const keepAliveMs = 10_000;
 
-/** A link, and whether its peer owes the rest of a frame, or the first one, since the last look. */
+/**
+ * A link with stall detection. Its check returns whether the peer has owed its first frame, or the
+ * rest of a frame, since the previous call.
+ */
 interface Watched {
   readonly link: Link;
   stalled(): boolean;
@@ -107,23 +118,29 @@ function watched(socket: Socket, events: LinkEvents, identity?: Identity): Watch
   return { link: self, stalled };
 }
 
-/** Links that come in; more are refused. */
+/** The limit on inbound links. Further connections are refused. */
 const linksMax = 8_192;
-/** What was sent has so long to leave when a listener closes. */
+/** How long buffered data may take to drain when a listener closes. */
 const lastMs = 1_000;
 
 /**
- * Whoever does not take a link within this time is as good as away. The system asks again after one
- * second, then ever more rarely: a dial that begins anew finds a network that is back sooner.
+ * A peer that does not accept a connection within this time is considered unavailable. The kernel
+ * retries after one second and then backs off, so a fresh attempt notices a recovered network
+ * sooner.
  */
 const connectMs = 1_500;
 
 interface WireOptions {
-  /** A peer that begins a frame, or a link, and does not go on is dropped within twice this time. */
+  /**
+   * A peer that stalls after opening a link or starting a frame is dropped within twice this time.
+   */
   readonly stalledMs: number;
-  /** With them all links are encrypted, and both ends prove who they are. */
+  /** If set, all links use mutual TLS. */
   readonly keys?: KeyRing | undefined;
-  /** Whom it connects to: whoever has proved to be another one is hung up on. */
+  /**
+   * The role that outbound peers must have. A peer that authenticates with another role is
+   * disconnected.
+   */
   readonly to?: KeyRole;
 }
 
