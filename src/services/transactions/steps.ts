@@ -22,8 +22,7 @@ export interface Part {
 /** The part of a table's definition that a write to one item depends on. */
 export interface Shape {
   readonly version: number;
-  readonly indexing?: Indexing |  /** The capacity charge for this step. */
- undefined;
+  readonly indexing?: Indexing | undefined;
 }
 
 interface InTable {
@@ -32,6 +31,7 @@ interface InTable {
 }
 
 interface Prepare extends Holder, InTable {
+  /** The capacity charge for this step. */
   readonly toll?: Toll | undefined;
   /** The change, encoded by src/item/change.ts. */
   readonly change: string;
