@@ -1,6 +1,7 @@
 /**
- * The parts of a replica's state, and what it says, in the values that the specs of a group have in common. What must
- * hold: leases are what is left of them.
+ * Converts a replica's state and messages to the TLA+ values that Replication and Membership share.
+ *
+ * Invariant: A lease is represented by its remaining time.
  */
 import type { TlaValue } from 'bisim/recorder';
 import type { Message, Output, State } from '../../protocol/membership/state.ts';
@@ -12,36 +13,36 @@ import { countsAlone, type Taken } from './taken.ts';
 
 export type View = Readonly<Record<string, TlaValue>>;
 
-/** The spec's `Lease`: one that was given just now. */
+/** The spec's `Lease`: the remaining time of a lease that was just granted. */
 const full = 1_000_000_000;
 
-/** What nobody but the archive still has. */
+/** A placeholder for truncated commands, which only the archive still has. */
 const gone: TlaValue = new Set(['gone']);
 
 const nobody: Readonly<Record<string, number>> = { [me]: 0, a: 0, b: 0, c: 0, d: 0 };
 
 export class StepValues {
   readonly names: MemberNames;
-  protected readonly taken: Taken;
+  protected readonly step: Taken;
   readonly #nowMs: number;
 
   constructor(taken: Taken, names: MemberNames) {
-    this.taken = taken;
+    this.step = taken;
     this.names = names;
     this.#nowMs = taken.args.nowMs ?? 0;
   }
 
-  /** Of a lease that was given for `wholeMs`. */
+  /** The spec's remaining time for a lease with a total duration of `wholeMs`. */
   #left(leftMs: number, wholeMs: number): number {
     return leftMs === wholeMs ? full : Math.max(0, leftMs);
   }
 
   #grant(ballot: Ballot, leftMs: number): TlaValue {
-    const { leaseMs, driftMs } = this.taken.before.group;
+    const { leaseMs, driftMs } = this.step.before.group;
     return { bal: this.names.ballot(ballot), left: this.#left(leftMs, leaseMs + driftMs) };
   }
 
-  /** Leases given to this ballot are left out, as if nobody had told of them. */
+  /** Whether the leases that were granted to this ballot are hidden from the spec. */
   isSpared(_ballot: Ballot): boolean {
     return false;
   }
@@ -80,9 +81,9 @@ export class StepValues {
       case 'accept':
         return { type, bal, slot: n.slot(message.slot), cmd: n.command(message.command) };
       case 'accepted': {
-        // Who is asked to join again may have dropped all of its log by then.
-        const length =
-          this.taken.action === 'Join' ? n.slot(message.length) : n.held(message.length);
+        // A replica that answers a repeated join or accept may have dropped all of its log by then.
+        const isAnswer = this.taken.action === 'Join' || this.taken.action === 'Accept';
+        const length = isAnswer ? n.slot(message.length) : n.held(message.length);
         return { type, bal, from: n.member(message.from), length };
       }
       case 'commit':
@@ -101,9 +102,12 @@ export class StepValues {
     }
   }
 
-  /** A member counts by the clock of the leader alone: what it was asked for it gives. */
+  /**
+   * The remaining time in a `renew` or `grant` message. `sentAtMs` is on the leader's clock, so for
+   * a grantor this only checks that the grant echoes the renewal.
+   */
   #ofRenewal(sentAtMs: number): number {
-    const { action, args, before } = this.taken;
+    const { action, args, before } = this.step;
     const { message } = args;
     if (action === 'Grant' && message?.type === 'renew')
       return sentAtMs === message.sentAtMs ? full : 1;
@@ -127,17 +131,19 @@ export class StepValues {
   }
 
   log(log: CommandLog): TlaValue {
-    if (countsAlone(this.taken)) return [];
+    if (countsAlone(this.step)) return [];
     const { from } = this.names;
     if (log.base <= from) return this.names.commands(log.slice(from + 1), from);
-    if (this.taken.action === 'Copy')
+    if (this.step.action === 'Copy')
       return [gone, ...(this.names.commands(log.slice(log.base + 1), log.base) as TlaValue[])];
-    // What it has just dropped is there in the spec.
-    const dropped = this.taken.before.log.slice(from + 1, log.base);
+    // The spec keeps logs whole, so add back the slots that this step truncated.
+    const dropped = this.step.before.log.slice(from + 1, log.base);
     return this.names.commands([...dropped, ...log.slice(log.base + 1)], from);
   }
 
-  /** Of each member, in the spec's function. */
+  /**
+   * Converts a number per member to the spec's function over all members, with 0 as the default.
+   */
   counts(values: Readonly<Record<string, number>>, count: (value: number) => number): TlaValue {
     const counts = { ...nobody };
     for (const id of Object.keys(values)) counts[this.names.member(id)] = count(values[id]!);
@@ -145,18 +151,20 @@ export class StepValues {
   }
 
   heldFor(untilMs: number): number {
-    return this.#left(untilMs - this.#nowMs, this.taken.before.group.leaseMs);
+    return this.#left(untilMs - this.#nowMs, this.step.before.group.leaseMs);
   }
 }
 
-/** A variable of the spec for one replica: the parts of its state that tell it, and how. */
+/**
+ * A spec variable: its name, the state fields that it depends on, and a function that computes it.
+ */
 export type Shown = readonly [
   string,
   readonly (keyof State)[],
   (at: StepValues, state: State) => TlaValue,
 ];
 
-/** Those of Replication and of Membership. */
+/** The variables that both Replication and Membership have. */
 export const shownByBoth: readonly Shown[] = [
   ['promised', ['promised'], (at, { promised }) => at.names.ballot(promised)],
   ['logBallot', ['logBallot'], (at, { logBallot }) => at.names.ballot(logBallot)],
@@ -165,14 +173,17 @@ export const shownByBoth: readonly Shown[] = [
   ['ballot', ['ballot'], (at, { ballot }) => at.names.ballot(ballot)],
   ['votes', ['votes'], (at, { votes }) => new Set(votes.map((vote) => at.message(vote)))],
   ['barrier', ['barrier'], (at, { barrier }) => at.names.slot(barrier)],
-  ['acked', ['acked'], (at, { acked }) => at.counts(acked, (slots) => at.names.held(slots))],
+  ['acked', ['acked'], (at, { acked }) => at.counts(acked, (slots) => at.names.ackedLength(slots))],
   ['commit', ['commit'], (at, { commit }) => at.names.slot(commit)],
   ['grants', ['grants'], (at, { grants }) => at.grants(grants)],
   ['held', ['held'], (at, { held }) => at.counts(held, (untilMs) => at.heldFor(untilMs))],
   ['waits', ['waits'], (at, { waits }) => at.grants(waits)],
 ];
 
-/** What has not changed is the same value: it is looked at once. Callers add to both, which costs less than copies. */
+/**
+ * Builds the spec states before and after a step. An unchanged variable is converted once, and its
+ * value is shared. The records are mutable so that callers can add variables without copying them.
+ */
 export function shownStates(
   at: StepValues,
   { before, after }: Pick<Taken, 'before' | 'after'>,
@@ -187,7 +198,7 @@ export function shownStates(
   return [now!, next!];
 }
 
-/** What the leader is the first to see. */
+/** The spec's `lin` after a commit: the committed commands, without the omitted slots. */
 export function chosenIn(names: MemberNames, { log, commit }: State): TlaValue {
   return names.commands(log.slice(names.from + 1, commit), names.from);
 }

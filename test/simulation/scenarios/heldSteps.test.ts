@@ -94,11 +94,15 @@ it.each([
 
 const again = { type: 'join', ballot, to: 'n1-1', start: 0, entries: [] } as const;
 const dropped = { ...serving, log: serving.log.truncate(1) };
+const other = { ...ballot, replica: 'n2-1' };
+const follower = { ...start, promised: other, logBallot: other, commit: 1, log: dropped.log };
+const repeated = { type: 'accept', ballot: other, slot: 1, command: written } as const;
 const ahead = { ...reading, applied: () => 'newer', itemsAt: 2 };
 
 it.each([
   ['EventualRead', 'of items that are ahead of the log', actions.EventualRead, serving, ahead],
   ['Join', 'of one that has dropped its log', received.join[1], dropped, { message: again }],
+  ['Accept', 'of a slot that was dropped', received.accept[1], follower, { message: repeated }],
 ] as const)('allows %s %s', async (name, _, action, state, given) => {
   const held = await holdSteps();
   try {
