@@ -1,5 +1,6 @@
 /**
- * `SlotOf` of Replication: a replica recognizes a retry exactly if the write is in its log. A wrong
+ * `SlotOf` of Replication: a replica recognizes a retry exactly if the write is in its log,
+ * which for the child of a split begins with its parent's. A wrong
  * table of tokens does harm only if that replica leads when that retry arrives, which is rare.
  */
 import type { Command } from '../../src/protocol/replication/commandLog.ts';
@@ -8,17 +9,17 @@ import type { Replica } from '../../src/services/replica/replica.ts';
 /** How many of the last slots and proposals are checked. */
 export const recentWritesMax = 300;
 
-/** `chosen` is the group's whole log. `proposed` has the tokens that its leaders took recently. */
+/** `chosenAt` reads the group's whole log. `proposed` has the tokens that its leaders took recently. */
 export function wrongToken(
   { lasting: state, calls: { tokens } }: Replica,
-  chosen: readonly Command[],
+  chosenAt: (slot: number) => Command | undefined,
   proposed: readonly string[],
 ): string | undefined {
   const { log, group, epoch } = state;
   if (epoch === 0 || !group.storage.includes(group.id)) return undefined;
   const commandAt = (slot: number): Command | undefined => {
     if (slot > log.length) return { kind: 'noop' };
-    return slot > log.base ? log.at(slot) : chosen[slot - 1];
+    return slot > log.base ? log.at(slot) : chosenAt(slot);
   };
   const first = Math.max(tokens.forgotten, log.length - recentWritesMax) + 1;
   for (let slot = first; slot <= log.length; slot += 1) {

@@ -12,6 +12,8 @@ import type { Ballot } from '../../src/protocol/replication/ballot.ts';
 import type { Command, Write } from '../../src/protocol/replication/commandLog.ts';
 import { zoneOfNode } from '../../src/services/region/nodeZones.ts';
 import { nodeOf } from '../../src/services/region/replicaNames.ts';
+import { rangeKey } from '../../src/storage/placement.ts';
+import { readRange } from '../../src/storage/rangeText.ts';
 import { recentWritesMax, wrongToken } from './deduplication.ts';
 import { Durability } from './durability.ts';
 import type { Restarted } from './durability.ts';
@@ -93,12 +95,14 @@ function unbackedLease(replicas: ReadonlyMap<Machine, Observation>): string | un
   return undefined;
 }
 
-/** State that is wrong, but that no client would notice without further faults. */
-function latentFault({ number, last, lin, proposed }: Group): string | undefined {
+function wrongTokens(
+  { number, last, lin, proposed }: Group,
+  inherited: readonly Command[] = [],
+): string | undefined {
+  const chosenAt = (slot: number): Command | undefined => inherited[slot - 1] ?? lin[slot - 1];
   proposed.splice(0, proposed.length - recentWritesMax);
   const replicas = [...last.keys()].flatMap(({ node }) => node?.replicas.get(number) ?? []);
-  const wrongTokens = replicas.flatMap((replica) => wrongToken(replica, lin, proposed) ?? []);
-  return unbackedLease(last) ?? wrongTokens[0];
+  return replicas.flatMap((replica) => wrongToken(replica, chosenAt, proposed) ?? [])[0];
 }
 
 interface Told {
@@ -116,6 +120,8 @@ export class InvariantWatch {
   /** How many replicas a machine had when they were looked through. */
   readonly #known = new Map<Machine, number>();
   readonly #seen: readonly Seen[];
+  /** For each child of a split, the log of its ancestors up to that split. */
+  readonly #inherited = new Map<number, readonly Command[]>();
   #nextUs = 0;
   /** What an observer of all disks has seen, and must not. */
   #lost: string | undefined;
@@ -161,12 +167,17 @@ export class InvariantWatch {
     if (!this.#anyRan() && !isThorough) return undefined;
     this.#meetNew();
     for (const group of this.#groups) {
+      const running = group.last.size;
       const changed = this.#changed(group, isThorough);
       if (changed.length === 0 && !isThorough) continue;
       const all = this.#observed(group);
       const some = { ...all, replicas: changed };
       if (this.#lost !== undefined) return `group ${group.number}: ${this.#lost}`;
-      const latent = isThorough ? latentFault(group) : undefined;
+      // A replica that has just started may soon evict the tokens that it was given.
+      const isDue = isThorough || group.last.size > running;
+      const latent =
+        (isThorough ? unbackedLease(group.last) : undefined) ??
+        (isDue ? wrongTokens(group, this.#inherited.get(group.number)) : undefined);
       if (latent !== undefined) return `group ${group.number}: ${latent}`;
       const wrong =
         ofOne.find((name) => !invariants[name]!(some)) ??
@@ -243,11 +254,22 @@ export class InvariantWatch {
     }
   }
 
-  #learn({ lin, durability }: Group, { commit, log }: State): void {
+  #noteSplit({ number, lin }: Group, { key, value }: Write): void {
+    const child = key === rangeKey && value !== null ? readRange(value).child : null;
+    if (child === null || this.#inherited.has(child.group)) return;
+    const own = this.#inherited.get(number) ?? [];
+    this.#inherited.set(child.group, [...own, ...lin.slice(own.length)]);
+  }
+
+  #learn(group: Group, { commit, log }: State): void {
+    const { lin, durability } = group;
     for (let slot = lin.length + 1; slot <= commit && slot > log.base; slot += 1) {
       const command = log.at(slot);
       lin.push(command);
-      if (command.kind === 'write') this.#told.chosen?.(command);
+      if (command.kind === 'write') {
+        this.#told.chosen?.(command);
+        this.#noteSplit(group, command);
+      }
       this.#lost ??= durability.chosen(slot, command);
     }
   }
