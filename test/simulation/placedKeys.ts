@@ -9,6 +9,7 @@ import { Metadata } from '../../src/services/metadata/metadata.ts';
 import { ItemClient } from '../../src/services/requests/itemClient.ts';
 import { partitionPrefix } from '../../src/services/requests/keyLayout.ts';
 import type { Client } from '../../src/services/requests/client.ts';
+import { tablePrefixOf } from '../../src/storage/placement.ts';
 import type { SeededRandom } from './seededRandom.ts';
 import { SimulatedEndpoint } from './simulatedEndpoint.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';
@@ -17,8 +18,14 @@ import type { KeyClient } from './workload.ts';
 export const keysTable = 'keys';
 const retryUs = 200_000;
 const forgetShare = 0.7;
-/** No item is an empty text. */
-const kept = (value: string | null): string | null => (value === null ? null : `=${value}`);
+/** Of the reads of clients that forget routes, the shares that are a Query and a Scan. */
+const [queryShare, scanShare] = [0.15, 0.1];
+const afterAll = '\u007f';
+
+/** An item names its key, because a range read returns no keys. */
+const itemOf = (key: string, value: string | null): string | null =>
+  value === null ? null : `${key}=${value}`;
+const keyIn = (item: string): string => item.slice(0, item.indexOf('='));
 
 export class PlacedKeys {
   readonly #region: SimulatedRegion;
@@ -62,6 +69,27 @@ export class PlacedKeys {
     endpoint.kill();
   }
 
+  #keyOf(key: string): string {
+    return partitionPrefix(this.#record!.id, key);
+  }
+
+  /** The history takes a range read for a read of one key, so a range that is not covered shows as a lost write. */
+  async #read(items: ItemClient, key: string, isEventual: boolean): Promise<string | null> {
+    const [random, own] = [this.#forgetting, this.#keyOf(key)];
+    if (random?.chance(queryShare + scanShare) !== true) return items.get(own, isEventual);
+    const from = random.chance(scanShare / (queryShare + scanShare)) ? tablePrefixOf(own) : own;
+    const range = { from, until: from + afterAll };
+    const how = { isEventual, isReverse: random.chance(0.5), itemsMax: random.pick([4, 100]) };
+    for (;;) {
+      const page = await items.range({ ...range, ...how });
+      const found = page.items.find((item) => keyIn(item) === key);
+      if (found !== undefined || !page.isCut) return found ?? null;
+      const last = this.#keyOf(keyIn(page.items.at(-1)!));
+      if (how.isReverse) range.until = last;
+      else range.from = `${last}\0`;
+    }
+  }
+
   /** Each client learns by itself who has which key. */
   clientOf(client: Client): KeyClient {
     let items: ItemClient | undefined;
@@ -72,14 +100,13 @@ export class PlacedKeys {
       items.place([id], parts, owners);
       return items;
     };
-    const keyOf = (key: string): string => partitionPrefix(this.#record!.id, key);
     const put = async (key: string, value: string | null, expected?: string | null) => {
-      const own = expected === undefined ? {} : { expected: kept(expected) };
-      const change = severalText({ value: kept(value), also: [], ...own });
-      return (await placed().change(keyOf(key), change)).isDone;
+      const own = expected === undefined ? {} : { expected: itemOf(key, expected) };
+      const change = severalText({ value: itemOf(key, value), also: [], ...own });
+      return (await placed().change(this.#keyOf(key), change)).isDone;
     };
     const get = async (key: string, isEventual: boolean): Promise<string | null> =>
-      (await placed().get(keyOf(key), isEventual))?.slice(1) ?? null;
+      (await this.#read(placed(), key, isEventual))?.slice(key.length + 1) ?? null;
     const must = async (key: string, value: string | null): Promise<void> => {
       if (!(await put(key, value))) throw new Error(`a write of ${key} was refused`);
     };
