@@ -15,6 +15,7 @@ import {
   giveUp,
   itemAt,
   moneyOf,
+  solvency,
 } from './bankCalls.ts';
 import type { BankItem } from './bankCalls.ts';
 import { Renames } from './bankNames.ts';
@@ -76,7 +77,8 @@ export class Bank {
     const kind = this.#o.random.below(12);
     if (kind < 4) await this.#transfer(firstMoney / 2);
     else if (kind < 6) await this.#rename(this.#anyRename());
-    else if (kind < 8) await this.#auditMoney();
+    else if (kind < 7) await this.#auditMoney();
+    else if (kind < 8) await this.#readPair();
     else if (kind < 9) await this.#auditNames();
     else if (kind < 11) await this.#get();
     else await this.#book();
@@ -150,15 +152,22 @@ export class Bank {
     return { status: known };
   }
 
+  #anyPair(): readonly [string, string] {
+    const { random } = this.#o;
+    const first = random.pick(this.#accounts);
+    return [first, random.pick(this.#accounts.filter((each) => each !== first))];
+  }
+
   async #transfer(amountMax: number): Promise<boolean> {
     const { random, name } = this.#o;
     const id = (this.#bookings += 1);
-    const from = random.pick(this.#accounts);
-    const to = random.pick(this.#accounts.filter((each) => each !== from));
+    const [from, to] = this.#anyPair();
     const amount = random.between(1, amountMax);
+    const guarantor = this.#accounts.findLast((each) => each !== from && each !== to)!;
     const TransactItems = [
       { Update: booking(from, id, -amount) },
       { Update: booking(to, id, amount) },
+      ...(id % 3 === 0 ? [{ ConditionCheck: solvency(guarantor) }] : []),
     ];
     const appends = [from, to].map((account) => ['append', account, id]);
     const request = { TransactItems, ClientRequestToken: `${name}-${id}` };
@@ -247,6 +256,16 @@ export class Bank {
     return (json['Responses'] as readonly { Item?: BankItem }[] | undefined)?.map(
       ({ Item }) => Item,
     );
+  }
+
+  /** An audit of all accounts mostly meets a lock, and so seldom has a second round while others write. */
+  async #readPair(): Promise<void> {
+    const pair = this.#anyPair();
+    const reads = pair.map((account) => ['r', account, null]);
+    await this.#record('accounts', reads, async () => {
+      const items = await this.#read(pair);
+      return items ? { status: 'ok', result: items.map(bookedOn) } : { status: 'fail' };
+    });
   }
 
   #auditMoney(): Promise<boolean> {

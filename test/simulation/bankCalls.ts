@@ -56,6 +56,13 @@ export function booking(account: string, id: number, amount: number): object {
   };
 }
 
+/** A condition on an account that the transaction does not write. */
+export const solvency = (account: string): object => ({
+  ...itemAt(account),
+  ConditionExpression: 'attribute_not_exists(money) OR money >= :least',
+  ExpressionAttributeValues: { ':least': N(firstMoney / 2) },
+});
+
 /** `id`: by it a history tells which claim a read has seen. */
 export const claim = (k: string, partner: string, id = 0): object => ({
   Put: {

@@ -5,6 +5,8 @@
  * order.
  */
 import type { Operation } from '../../conformance/history.ts';
+import { isUnanswered } from '../../src/services/requests/requestErrors.ts';
+import type { ItemStep } from '../../src/services/transactions/steps.ts';
 import { Bank } from './bank.ts';
 import { bankTable, createBank, streamIn } from './bankCalls.ts';
 import type { BankItem } from './bankCalls.ts';
@@ -17,8 +19,12 @@ import { StreamReader } from './streamReader.ts';
 const clientsCount = 4;
 /** Steps that are late let others in between those of one transaction, and splits too. */
 const late = { share: 0.15, meanUs: 150_000 };
-/** Before the faults groups split under busy clients; `restUs` is between calls, `splitUs` between splits. */
-const rush = { forUs: 3_000_000, restUs: 20_000, splits: 4, splitUs: 300_000 };
+/** A whole transaction has to fit between the rounds of a read, so in a brief run the second is late more often. */
+const lateConfirmShare = 0.5;
+/** In a brief run, the share of late steps whose transaction is recovered meanwhile, as if it were abandoned. */
+const recoveredShare = 0.4;
+/** Before the faults clients are busy, and groups may split; `restUs` is between calls, `splitUs` between splits. */
+const rush = { forUs: 3_000_000, briefUs: 2_000_000, restUs: 20_000, splits: 4, splitUs: 300_000 };
 const hourMs = 3_600_000;
 /** Once nothing is wrong any more, sweeps have ended all that was abandoned within this time. */
 const recoveredUs = 15_000_000;
@@ -44,8 +50,7 @@ export class BankWorkload {
     const endpoints = new Endpoints({ ...o, random, places: o.splits || random.chance(0.5) });
     for (const endpoint of endpoints.all) {
       endpoint.aheadMs = random.pick([0, 100, -100, hourMs]);
-      endpoint.lateUs = () =>
-        !endpoints.isEnded && random.chance(late.share) ? random.around(late.meanUs) : 0;
+      endpoint.lateUs = (step) => this.#delay(step);
     }
     this.#o = o;
     this.#random = random;
@@ -63,6 +68,26 @@ export class BankWorkload {
 
   get history(): readonly Operation[] {
     return this.#bank.history;
+  }
+
+  /** Returns how long the step waits. */
+  #delay(step: ItemStep): number {
+    const random = this.#random;
+    const isBrief = this.#o.isImpatient === true;
+    const share = isBrief && step.is === 'confirm' ? lateConfirmShare : late.share;
+    if (this.endpoints.isEnded || !random.chance(share)) return 0;
+    if (isBrief && 'stamp' in step && random.chance(recoveredShare))
+      this.#recover(step.stamp).catch((error: unknown) => {
+        if (!isUnanswered(error)) this.endpoints.fail(`a recovery fails: ${String(error)}`);
+      });
+    return random.around(late.meanUs);
+  }
+
+  /** Recovery must be safe at any step, but a sweep waits for longer than a brief run lasts. */
+  async #recover(stamp: string): Promise<void> {
+    const { sweep, coordinator } = this.#random.pick(this.endpoints.all).context.transactions;
+    const entry = (await sweep.running()).find((each) => each.stamp === stamp);
+    if (entry !== undefined) await coordinator.recover(entry);
   }
 
   /** Before the faults begin, so that these meet transactions, and not the making of groups. */
@@ -83,16 +108,16 @@ export class BankWorkload {
       { TransactItems: [{ Delete }] },
       { already: 'TransactionCanceled' },
     );
-    if (this.#o.splits) await this.#rush();
+    if (this.#o.splits || this.#o.isImpatient === true) await this.#rush();
   }
 
-  /** Under faults clients mostly wait, and splits are refused: there the two seldom meet. */
+  /** Under faults clients mostly wait, and splits are refused: there transactions seldom meet a split, or each other. */
   async #rush(): Promise<void> {
     const { region } = this.#o;
-    const endUs = region.events.nowUs + rush.forUs;
+    const endUs = region.events.nowUs + (this.#o.splits ? rush.forUs : rush.briefUs);
     const isOver = (): boolean => region.events.nowUs >= endUs;
     const clients = Array.from({ length: clientsCount }, () => this.#client(rush.restUs, isOver));
-    for (let i = 0; i < rush.splits && !isOver(); i += 1) {
+    for (let i = 0; this.#o.splits && i < rush.splits && !isOver(); i += 1) {
       await this.endpoints.wait(this.#random.around(rush.splitUs));
       await splitAnywhere(region, this.#random, bankTable);
     }

@@ -8,6 +8,7 @@ import { TableService } from '../../src/api/tableService.ts';
 import type { TableServiceOptions } from '../../src/api/tableService.ts';
 import type { RegionWire } from '../../src/services/global/regionWire.ts';
 import type { StepClient } from '../../src/services/transactions/stepClient.ts';
+import type { ItemStep } from '../../src/services/transactions/steps.ts';
 import { memoryEngine } from '../../src/storage/items/itemEngine.ts';
 import type { Scratch } from '../../src/storage/items/scratchEngine.ts';
 import { bucketsIn } from './buckets.ts';
@@ -31,10 +32,10 @@ async function scratch(): Promise<Scratch> {
   return { engine, close: () => engine.close() };
 }
 
-function holdUp(steps: StepClient, life: ProcessLife, lateUs: () => number): void {
+function holdUp(steps: StepClient, life: ProcessLife, lateUs: (step: ItemStep) => number): void {
   const ofItem = steps.ofItem.bind(steps);
   steps.ofItem = async (step) => {
-    const us = lateUs();
+    const us = lateUs(step);
     if (us > 0) await life.wait(us);
     return ofItem(step);
   };
@@ -50,7 +51,7 @@ export class SimulatedEndpoint {
     life: ProcessLife,
   ) => Pick<TableServiceOptions, 'admission' | 'report' | 'kinesis' | 'regionMs'> = () => ({});
   /** How much later than it could a step of a transaction leaves for its item, from the next start on. */
-  lateUs: (() => number) | undefined;
+  lateUs: ((step: ItemStep) => number) | undefined;
   /** For its next start. */
   regions: RegionWire | undefined;
   /** The time limit of its requests to the nodes, from the next start on. */
