@@ -17,10 +17,11 @@ import type { Identity, KeyRing, KeyRole } from './keys.ts';
 import type { Address } from './wire.ts';
 
 /**
- * The first byte of a TLS handshake. A plain frame starts with the low byte of its length instead,
- * so a first frame whose length is 22 modulo 256 is mistaken for TLS.
+ * A TLS connection starts with the record type 22 and a version, 3.1 or later. A plain one starts
+ * with the little-endian length of its first frame, which is under 64 KB, so its third byte is 0.
  */
-const handshake = 0x16;
+const prefixBytes = 3;
+const isTls = (prefix: Buffer): boolean => prefix[0] === 22 && prefix[1] === 3 && prefix[2] !== 0;
 
 /** Returns the identity in the peer's certificate. */
 export const peerIdentity = (socket: TLSSocket): Identity | undefined =>
@@ -93,7 +94,7 @@ export function gate(keys: KeyRing | undefined, patienceMs: number, taken: Taken
     waiting.set(remote, socket);
     socket.once('close', () => waiting.delete(remote));
     if (!keys.isOffered) return prove(socket);
-    firstByte(socket, patienceMs, (byte) => (byte === handshake ? prove : take)(socket));
+    peekPrefix(socket, patienceMs, (prefix) => (isTls(prefix) ? prove : take)(socket));
   };
   const close = (): void => {
     for (const socket of waiting.values()) socket.destroy();
@@ -104,19 +105,20 @@ export function gate(keys: KeyRing | undefined, patienceMs: number, taken: Taken
 const remoteOf = ({ remoteAddress, remotePort }: Socket): string =>
   `${remoteAddress}:${remotePort}`;
 
-/** Passes the socket's first byte to the callback without consuming it. */
-function firstByte(socket: Socket, patienceMs: number, seen: (byte: number) => void): void {
+/** Passes the socket's first `prefixBytes` bytes to the callback without consuming them. */
+function peekPrefix(socket: Socket, patienceMs: number, onPrefix: (prefix: Buffer) => void): void {
   const drop = (): void => void socket.destroy();
-  socket.on('error', drop);
-  socket.setTimeout(patienceMs, drop);
-  socket.once('readable', () => {
-    const chunk = socket.read() as Buffer | null;
-    if (chunk === null) return drop();
+  const onReadable = (): void => {
+    const prefix = socket.read(prefixBytes) as Buffer | null;
+    if (prefix === null) return;
+    if (prefix.length < prefixBytes) return drop();
     socket.setTimeout(0);
-    socket.off('timeout', drop).off('error', drop);
-    socket.unshift(chunk);
-    seen(chunk[0]!);
-  });
+    socket.off('timeout', drop).off('error', drop).off('end', drop).off('readable', onReadable);
+    socket.unshift(prefix);
+    onPrefix(prefix);
+  };
+  socket.on('error', drop).on('end', drop).on('readable', onReadable);
+  socket.setTimeout(patienceMs, drop);
 }
 
 /**
