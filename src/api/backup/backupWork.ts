@@ -1,6 +1,10 @@
 /**
- * Backups are written, and restored tables filled. What must hold: any endpoint can begin either anew; a table
- * is served only once it is whole, and no group takes the writes of those who filled it any more.
+ * Background jobs that write backups and load restored tables.
+ *
+ * Invariants:
+ * - Any endpoint can restart either kind of job from the beginning.
+ * - A restored table is served only after it is fully loaded and all of its groups reject further
+ *   writes from the loader.
  */
 import { readStored } from '../../item/storedText.ts';
 import { isLost } from '../../services/backup/tableHistory.ts';
@@ -32,7 +36,7 @@ async function backUp(context: Context, backup: Backup, signal: AbortSignal): Pr
   const { tables } = context;
   const { backups } = archiveOf(context);
   const { id, table, point } = backup;
-  // Another one may have made it, and its client may have deleted it since.
+  // Another endpoint may have finished the backup, and the client may have deleted it since.
   const isWanted = async (): Promise<boolean> =>
     (await tables.find(table.name))?.backingUp?.some((each) => each.id === id) === true;
   if (!(await isWanted())) return;
@@ -90,7 +94,8 @@ async function restore(context: Context, { name, id }: Table, signal: AbortSigna
 
 function queueDue(context: Context, table: Table, signal: AbortSignal): void {
   const { jobs, transfers } = archiveOf(context);
-  // It is claimed when its turn has come: until then another endpoint may take it.
+  // A job is claimed only when it reaches the front of the queue, so another endpoint may take it
+  // until then.
   const add = (queue: JobQueue, name: string, work: () => Promise<void>): void =>
     queue.add(name, async () => {
       if (!signal.aborted) await claimed(context, name, work).catch(context.failed);
@@ -110,7 +115,10 @@ export function runArchiveJobs(context: Context, signal: AbortSignal): Promise<v
   );
 }
 
-/** Of a table that is to go: whether no destination, backup, restore or other job needs it any more. */
+/**
+ * Whether a table that is being deleted can be dropped: no Kinesis destination, backup, restore or
+ * other job still needs it.
+ */
 export async function isSpare({ tables, archive }: Context, table: Table): Promise<boolean> {
   if (liveDestination(table) !== undefined) return false;
   if (archive === undefined) return true;

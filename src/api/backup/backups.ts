@@ -1,6 +1,8 @@
 /**
- * Backups of tables, as clients know them. What must hold: one that is being made stands in its table's record,
- * and leaves that only once the archive lists it.
+ * Creates, finds and describes table backups for the API.
+ *
+ * Invariant: a backup in progress is listed in its table's record, and is removed from the record
+ * only after the archive lists it.
  */
 import type { Content } from '../../services/backup/tableBackups.ts';
 import { isLost, lost } from '../../services/backup/tableHistory.ts';
@@ -15,15 +17,17 @@ import { arnOf, partInArn } from '../table/tableArn.ts';
 import { tableDescription } from '../tableDescription.ts';
 import { isServed } from '../table/tables.ts';
 
-/** Without its content while it is being made. */
+/** A backup. The content fields are absent while it is being created. */
 export type FoundBackup = Backup & Partial<Content>;
 
 const waitMs = 500;
-/** After half as many the groups are written to again. */
+/**
+ * The limit on polls of the archive. After half as many, the table's groups are written to again.
+ */
 const waitsMax = 40;
 const idForm = /^\d{14}-[0-9a-f]{8}$/;
 
-/** In their order older ones come first. */
+/** Ids begin with a timestamp, so they sort oldest first. */
 export const newBackupId = ({ nowMs, newId }: Context): string =>
   `${String(nowMs()).padStart(14, '0')}-${newId().slice(0, 8)}`;
 
@@ -41,14 +45,16 @@ export function archiveOf({ archive }: Context): NonNullable<Context['archive']>
   );
 }
 
-/** A table that backups can be made of. */
+/** Throws unless the table exists and can be backed up. */
 export function checkSource(table: Table | undefined, name: string): asserts table is Table {
   if (table === undefined) throw backupsNotThere(name);
   if (!isServed(table))
     throw noSuch('TableInUseException', `Table is being created or deleted: ${table.name}`);
 }
 
-/** It has all that was acknowledged before. */
+/**
+ * Returns a point in the logs of the table's groups that includes every write acknowledged so far.
+ */
 export async function pointNow({ items, transactions }: Context, { id }: Table): Promise<Point> {
   const groups = await lineageOf(items, id);
   const slots = groups.map(
@@ -62,7 +68,7 @@ export async function pointNow({ items, transactions }: Context, { id }: Table):
   };
 }
 
-/** It is still to be made. */
+/** Defines a backup of the table's current state. A background job writes its content later. */
 export async function backupNow(context: Context, source: Table, name: string): Promise<Backup> {
   const { backingUp: _, owners: __, jobs: ___, ...table } = source;
   const [id, createdMs] = [newBackupId(context), context.nowMs()];
@@ -75,21 +81,27 @@ export const isExpired = ({ expiresMs = Infinity }: Backup, nowMs: number): bool
 export const backupType = ({ expiresMs }: Backup): string =>
   expiresMs === undefined ? 'USER' : 'SYSTEM';
 
-/** Whether a table is being filled from it. */
+/** Whether a table is being restored from the backup. */
 export const isRestoring = async (
   { tables }: Context,
   { id }: Pick<Backup, 'id'>,
 ): Promise<boolean> =>
   (await tables.readAll()).some(({ restored }) => restored?.isFilling && restored.from === id);
 
-/** A group that nobody writes to archives nothing more, and so mends nothing that failed. */
+/**
+ * Writes a new log entry to each of the table's groups. An idle group archives nothing, and so
+ * never repairs an earlier archiving failure.
+ */
 async function markAgain(context: Context, point: Point): Promise<void> {
   const table = (await context.tables.readAll()).find(({ id }) => id === point.table);
   if (table === undefined) throw lost('the table was deleted before it was fully archived');
   await pointNow(context, table);
 }
 
-/** Throws where that takes long: other jobs have their turn then, and this one is begun anew. */
+/**
+ * Waits until the archive has reached `point`. Throws on timeout, so that other jobs can run before
+ * this one is retried.
+ */
 export async function untilArchived(
   context: Context,
   point: Point,
@@ -110,7 +122,10 @@ export async function untilArchived(
 export const backupsBeingMade = async ({ tables }: Context): Promise<readonly Backup[]> =>
   (await tables.readAll()).flatMap(({ backingUp = [] }) => backingUp);
 
-/** For whoever goes through all that are listed: one that is damaged is told of, and hides no other. */
+/**
+ * Reads a backup for a listing. A damaged backup is logged and skipped, so that it does not hide
+ * the others.
+ */
 export async function readableBackup(
   context: Context,
   id: string,
@@ -127,7 +142,7 @@ export async function readableBackup(
   }
 }
 
-/** Throws `ArchiveDamaged`, too. */
+/** Throws an API error if there is no such backup, and `ArchiveDamaged` if it is unreadable. */
 export async function findBackup(
   { tables, archive, nowMs }: Context,
   arn: string,
@@ -136,7 +151,7 @@ export async function findBackup(
   if (named === undefined) throw validation('Invalid Backup ARN');
   const { table, label: id } = named;
   const making = (await tables.find(table))?.backingUp?.find((each) => each.id === id);
-  // It becomes a part of a file's name.
+  // The id becomes part of a file name, so its format is checked first.
   const found = making ?? (idForm.test(id) ? await archive?.backups.find(id) : undefined);
   if (found?.table.name !== table || isExpired(found, nowMs()))
     throw noSuch('BackupNotFoundException', `Backup not found: ${arn}`);

@@ -1,6 +1,8 @@
 /**
- * A table gets its first items, by a restore or an import, before it is served. What must hold: they are written as
- * of the version before the table's own, so that no group takes a late one once the filling has ended.
+ * The initial load of a table by a restore or an import, before the table is served.
+ *
+ * Invariant: the loader writes with the table version that precedes the real one. Raising the fence
+ * at the end of the load therefore makes every group reject delayed writes from a loader.
  */
 import { changeText } from '../../item/change.ts';
 import type { Change } from '../../item/change.ts';
@@ -15,7 +17,10 @@ import type { Table } from '../table/table.ts';
 
 const waitMs = 500;
 
-/** Where it is refused, another one has filled the table already. */
+/**
+ * Writes one item of the initial load. A write rejected by the fence is ignored, because another
+ * endpoint has already finished the load.
+ */
 export async function putFirst(
   { items, nowMs }: Context,
   table: Table,
@@ -23,7 +28,7 @@ export async function putFirst(
 ): Promise<void> {
   const key = keyOfItem(table, item);
   const all = indexingOf(table, key, nowMs());
-  // Items that are older than an index need not have right keys for it.
+  // Items that predate an index may have invalid keys for it, so they are treated as in a backfill.
   const indexing = all && {
     ...all,
     global: all.global.map((index) => ({ ...index, isFilling: true })),
@@ -34,7 +39,10 @@ export async function putFirst(
     throw new Error(`table ${table.name} rejected an item during its initial load`);
 }
 
-/** Waits until its global indexes have all of it, or it is deleted. */
+/**
+ * Fences off all loaders, then waits until the global indexes have caught up or the table is
+ * deleted.
+ */
 export async function endFilling(
   { items, tables, clock }: Context,
   table: Table,

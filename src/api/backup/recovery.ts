@@ -1,6 +1,6 @@
 /**
- * Point-in-time recovery. The archive has every table's past in any case: switching it on only says from when
- * on clients may ask for it.
+ * Point-in-time recovery. The archive stores the history of every table regardless of this setting;
+ * enabling it only sets the earliest time to which clients may restore.
  */
 import { lineageOf } from '../../services/requests/lineage.ts';
 import type { Context } from '../context.ts';
@@ -10,7 +10,7 @@ import type { Table } from '../table/table.ts';
 import { archiveOf } from './backups.ts';
 
 const dayMs = 86_400_000;
-/** So exactly the archive knows when something was written. */
+/** The precision of the archive's write timestamps. */
 const exactMs = 1_000;
 
 export const notRecoverable = (name: string): ApiError =>
@@ -19,7 +19,7 @@ export const notRecoverable = (name: string): ApiError =>
     `Point in time recovery is not enabled for table '${name}'`,
   );
 
-/** The first time that a table can be brought back to; undefined: none. */
+/** The earliest time to which the table can be restored, or undefined if recovery is disabled. */
 export function earliestMs({ archive, nowMs }: Context, { recovery }: Table): number | undefined {
   if (recovery === undefined || archive === undefined) return undefined;
   return Math.max(recovery.sinceMs, nowMs() - Math.min(recovery.days, archive.days) * dayMs);
@@ -28,11 +28,11 @@ export function earliestMs({ archive, nowMs }: Context, { recovery }: Table): nu
 interface AskedTime {
   readonly atMs: number;
   readonly parameter: string;
-  /** By which name it is refused. */
+  /** The name of the exception to throw if the time is invalid. */
   readonly error: string;
 }
 
-/** Throws unless the archive can tell how a table was then. */
+/** Throws unless the archive can reconstruct the table as of the requested time. */
 export async function checkTime(
   context: Context,
   table: Table,

@@ -1,6 +1,10 @@
 /**
- * What outlives a deleted table: its streams for a day, and a system backup for 35 where it had point-in-time
- * recovery. What must hold: both have every write that the table took; it keeps its groups until they are made.
+ * Preserves the data that outlives a deleted table: its streams for one day and, if it had
+ * point-in-time recovery, a system backup for 35 days.
+ *
+ * Invariants:
+ * - Both contain every write that the table accepted.
+ * - The table keeps its groups until both have been saved.
  */
 import { keepStream } from '../../services/backup/keptStream.ts';
 import { GroupGone } from '../../services/requests/client.ts';
@@ -16,7 +20,10 @@ const systemBackupMs = 35 * 86_400_000;
 export const hasRemains = ({ status, recovery, streams = [] }: Table): boolean =>
   status === 'DELETING' && (recovery !== undefined || streams.some(({ isKept }) => !isKept));
 
-/** Of a table that is deleted: only the ends of its transactions are written as of this one. */
+/**
+ * The final version of a deleted table. Only the commits and aborts of its open transactions are
+ * written with this version.
+ */
 export const lastVersion = ({ version = 0 }: Table): number => version + 1;
 
 async function keepStreams(context: Context, table: Table): Promise<void> {
@@ -41,17 +48,21 @@ async function systemBackup(context: Context, table: Table): Promise<Backup> {
   return { ...backup, expiresMs: backup.createdMs + systemBackupMs };
 }
 
-/** Gives the backups that are still to be made. */
+/**
+ * Stops all writes and archives the table's streams. Returns the backups that remain to be written.
+ */
 async function kept(context: Context, table: Table): Promise<readonly Backup[]> {
   try {
-    // What has committed in other tables has done so here, too; and nothing is prepared any more.
+    // After these steps, every transaction that committed in another table has committed in this
+    // one too, and none is still prepared.
     await raiseFence(context.items, table.id, lastVersion(table));
     await context.transactions.sweep.endAllOf(table.id);
     await raiseFence(context.items, table.id, gone);
     await keepStreams(context, table);
     return table.recovery === undefined ? [] : [await systemBackup(context, table)];
   } catch (error) {
-    // Another one has done it; or one of an earlier version has dropped the groups, and nothing is left to keep.
+    // Another endpoint has finished the job, or an endpoint of an earlier release has dropped the
+    // groups. Either way, nothing is left to preserve.
     if (error instanceof GroupGone) return [];
     throw error;
   }

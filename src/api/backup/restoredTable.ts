@@ -1,6 +1,8 @@
 /**
- * The table that a restore makes. What must hold: it has the keys, indexes and capacity of its source, as far as
- * the request says nothing else, and nothing more of it: no stream, tags, or time to live.
+ * Builds and creates the target table of a restore.
+ *
+ * Invariant: the target has the keys, indexes and capacity of its source unless the request
+ * overrides them. It does not inherit the stream, tags or time to live.
  */
 import { keysOf } from '../../item/indexes.ts';
 import { billingAsked, throughputOf } from '../table/billing.ts';
@@ -20,7 +22,9 @@ import { backupArn, checkSource, findBackup } from './backups.ts';
 const namesOf = (keys: readonly { readonly name: string }[]): string =>
   JSON.stringify(keys.map(({ name }) => name));
 
-/** Some may be left out; none may be new. */
+/**
+ * Returns the indexes to restore. An override may omit indexes of the source, but may not add any.
+ */
 function chosen(all: readonly Index[], given: Parameters, parameter: string): readonly Index[] {
   if (!given.has(parameter)) return all;
   const left = new Map(all.map((index) => [index.name, index]));
@@ -39,14 +43,14 @@ function chosen(all: readonly Index[], given: Parameters, parameter: string): re
         throw invalidValues(
           `Index ${name} does not match a secondary index that existed in the source table`,
         );
-      // Whether it keeps its units is decided with those of its table.
+      // Whether the index keeps its throughput is decided later, by the table's billing mode.
       const { throughput: before, ...rest } = index;
       const throughput = units ?? before;
       return { ...withLimits(rest, limits), ...(throughput && { throughput }) };
     });
 }
 
-/** As `chosen`, of vector indexes. */
+/** Like `chosen`, for vector indexes. */
 function chosenVectors(all: readonly VectorIndex[], given: Parameters): readonly Index[] {
   if (!given.has('VectorIndexOverride')) return all;
   const left = new Map(all.map((index) => [index.name, index]));
@@ -103,7 +107,7 @@ function targetOf({ newId, nowMs }: Context, source: Table, given: Parameters): 
     id: newId(),
     status: 'ACTIVE',
     createdMs: nowMs(),
-    // The one before is for whoever fills it: see filling.ts.
+    // Version 0 is reserved for the initial load: see src/api/backup/filling.ts.
     version: 1,
     isProtected: false,
     partition: source.partition,
@@ -119,7 +123,7 @@ async function checkThere(context: Context, source: Table, from: Restored['from'
   else checkSource(await context.tables.withId(source.name, source.id, true), source.name);
 }
 
-/** Whichever endpoint sees it first fills it. */
+/** Creates the target table. The first endpoint to notice it loads the items. */
 export async function beginRestore(
   context: Context,
   given: Parameters,
@@ -134,7 +138,7 @@ export async function beginRestore(
   };
   if (!(await context.tables.create(table)))
     throw noSuch('TableAlreadyExistsException', `Table already exists: ${table.name}`);
-  // From here on it keeps its source from going.
+  // The new record now prevents the source from being dropped, so check that it still exists.
   await checkThere(context, source, restored.from).catch(async (error: unknown) => {
     await context.tables.update(table.name, (now) =>
       now.id === table.id ? { ...now, status: 'DELETING' } : now,

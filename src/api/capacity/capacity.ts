@@ -1,4 +1,6 @@
-/** What operations consume, as AWS counts it: so many bytes a unit, rounded up. */
+/**
+ * Computes and reports consumed capacity as AWS does: a fixed number of bytes per unit, rounded up.
+ */
 import type { Json } from '../errors.ts';
 import type { Parameters } from '../input/parameters.ts';
 
@@ -10,7 +12,7 @@ export const readUnits = (bytes: number, isConsistent: boolean): number =>
 
 export const writeUnits = (bytes: number): number => Math.max(1, Math.ceil(bytes / writeBytes));
 
-/** Vector indexes count bytes, and no fewer than a unit of writes has. */
+/** Vector indexes are metered in bytes, with a minimum of one write unit's size. */
 export const vectorBytes = (bytes: number): number => Math.max(writeBytes, bytes);
 
 export type Wanted = 'INDEXES' | 'TOTAL' | 'NONE' | undefined;
@@ -26,18 +28,21 @@ interface PartedUnits {
   readonly table: number;
   readonly local: ByIndex;
   readonly global: ByIndex;
-  /** Bytes, which are no part of any sum of units. */
+  /** In bytes, so never included in a total of units. */
   readonly vector?: ByIndex;
 }
 
-/** A number: of the table alone. */
+/** Consumed capacity. A plain number means that only the table consumed any, not its indexes. */
 export type Units = number | PartedUnits;
 
 const none: ByIndex = new Map();
 const parted = (units: Units): PartedUnits =>
   typeof units === 'number' ? { table: units, local: none, global: none } : units;
 
-/** What a table pays: its global indexes have capacity of their own. */
+/**
+ * The units charged to the table, including its local indexes. Global indexes have their own
+ * capacity.
+ */
 export function unitsOfTable(units: Units): number {
   const { table, local } = parted(units);
   return [...local.values()].reduce((sum, each) => sum + each, table);
@@ -58,10 +63,10 @@ export function added(a: Units, b: Units): Units {
   };
 }
 
-/** A transaction pays twice for each item, and once for what follows from it. */
+/** A transaction is charged twice for the item itself, but only once for its index updates. */
 export const doubled = (units: Units): Units => added(units, parted(units).table);
 
-/** Transactions tell under this name as well what kind of units they have consumed. */
+/** Transactions also report their units under the field for their kind. */
 type Kind = 'ReadCapacityUnits' | 'WriteCapacityUnits';
 
 function capacity(wanted: Wanted, name: string, units: Units, kind?: Kind): Json {
@@ -82,11 +87,11 @@ function capacity(wanted: Wanted, name: string, units: Units, kind?: Kind): Json
   };
 }
 
-/** A part of the answer: nothing where it was not asked for. */
+/** The ConsumedCapacity part of a response, which is empty unless the client requested it. */
 export const consumed = (wanted: Wanted, table: string, units: Units): Json =>
   isTold(wanted) ? { ConsumedCapacity: capacity(wanted, table, units) } : {};
 
-/** Of several tables. */
+/** The ConsumedCapacity part of a response that covers several tables. */
 export const consumedByAll = (
   wanted: Wanted,
   units: ReadonlyMap<string, Units>,

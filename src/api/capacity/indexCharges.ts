@@ -1,6 +1,8 @@
 /**
- * What a write costs the global indexes of its table. What must hold: each pays from its own capacity, and
- * one that has none left holds back the writes of its table, as at AWS.
+ * Charges a table's global indexes for the writes to that table.
+ *
+ * Invariant: each index is charged against its own capacity. As in DynamoDB, an index that has run
+ * out of capacity throttles writes to its table.
  */
 import { hasEntry } from '../../item/indexes.ts';
 import type { Attributes } from '../../item/value.ts';
@@ -12,12 +14,18 @@ import type { Index, Table } from '../table/table.ts';
 const paying = ({ global = [] }: Table): readonly Index[] =>
   global.filter(({ vector, work }) => vector === undefined && work === undefined);
 
-/** Whether anybody needs to know what a write does to them: that follows from the item as it was. */
+/**
+ * Whether throttling or Contributor Insights needs the index cost of a write. Computing it requires
+ * the previous item.
+ */
 export const chargesIndexes = ({ tolls }: Context, table: Table): boolean =>
   table.global !== undefined &&
   paying(table).some(({ insights }) => tolls?.isHeld === true || insights?.mode !== undefined);
 
-/** Throws what a client is told that is throttled. `key`: the item, as far as the request has it. */
+/**
+ * Throws a throttling error if any global index has run out of capacity. `key` has the attributes
+ * of the item that the request provides.
+ */
 export async function checkIndexesCanPay(
   context: Context,
   table: Table,
@@ -27,7 +35,7 @@ export async function checkIndexesCanPay(
     await new Meter(context, { table, index, kind: 'write', key }).checkPaidUp();
 }
 
-/** `items`: as it became, and as it was. */
+/** `items` are the new and the old version of the item. */
 export function chargeIndexes(
   context: Context,
   table: Table,

@@ -1,6 +1,7 @@
 /**
- * What a write consumes, its table's secondary indexes included: an entry that moves is deleted and
- * written, one whose attributes change is written, any other costs nothing.
+ * Computes the capacity that a write consumes, including in secondary indexes. An index entry whose
+ * key changes costs a delete and a write, an entry whose attributes change costs a write, and an
+ * unchanged entry is free.
  */
 import { entryOf, hasEntry, indexedValues } from '../../item/indexes.ts';
 import { attributesBytes } from '../../item/size.ts';
@@ -15,7 +16,7 @@ type Item = Attributes | undefined;
 
 const bytesOf = (item: Item): number => (item === undefined ? 0 : attributesBytes(item));
 
-/** Of a vector index they are bytes. */
+/** For a vector index, the result is in bytes instead of units. */
 function unitsOfIndex(table: Table, index: Index, before: Item, after: Item): number {
   const names = heldNames(table, index);
   const [was, is] = [before, after].map((item) => {
