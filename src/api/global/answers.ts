@@ -1,6 +1,8 @@
 /**
- * What a region answers to the calls of others, which are known to be signed. What must hold: only a member that
- * this one knows of, and that is not gone, changes an item or gets a vote.
+ * Handles calls from other regions. The HTTP layer has already verified their signatures.
+ *
+ * Invariant: only a member of the global table that this replica knows, and that is not gone, can
+ * change an item or obtain a vote.
  */
 import { z } from 'zod/v3';
 import { callMs } from '../../services/global/regionWire.ts';
@@ -30,13 +32,19 @@ type Answers<Calls extends Record<keyof Calls, readonly [object, unknown]>, Abou
   ) => Promise<Calls[K][1]>;
 };
 
-/** The heir must get all that this one has taken, or that was chosen with its vote. */
+/**
+ * A leaving replica accepts writes and votes only from its heir (the member that takes over its
+ * data). The heir must receive everything that this replica accepted or helped to choose.
+ */
 function refuseIfLeaving({ table, to }: Way): void {
   const { state, heir } = selfOf(table);
   if (state === 'leaving' && heir !== to.id) throw new Unavailable('the replica is leaving');
 }
 
-/** What a group has not taken by then is sent again: the caller is to hear of all that the others have. */
+/**
+ * Waits for the merges, but reports those that take longer than half the call timeout as not
+ * applied. The caller resends those, and still learns of the ones that succeeded.
+ */
 async function inTime(
   { clock }: Context,
   merges: readonly Promise<boolean>[],
@@ -101,7 +109,10 @@ const callSchema = z.object({
 const isCalled = (table: Table | undefined, { to }: Call): table is Replica =>
   hasRecord(table) && table.status !== 'DELETING' && table.replication.own === to;
 
-/** Undefined: it may not be served as the record stands. */
+/**
+ * Returns the local replica and the calling member, or undefined if this table record does not
+ * allow the call.
+ */
 function wayOf(table: Table | undefined, call: Call): Way | undefined {
   if (!isCalled(table, call) || table.status !== 'ACTIVE' || !isFenced(table)) return undefined;
   const to = othersOf(table).find(({ id }) => id === call.from);
@@ -131,7 +142,7 @@ async function replyToMember(context: Context, call: Call): Promise<Reply> {
   return { is: 'answer', answer };
 }
 
-/** Never throws: whatever has gone wrong is told. */
+/** Never throws: any error is returned in the reply. */
 export async function replyTo(context: Context, text: string): Promise<Reply> {
   try {
     const call = callSchema.parse(JSON.parse(text)) as Call;

@@ -1,43 +1,66 @@
-/** What regions ask of one another, and what they are answered: see answers.ts. */
+/**
+ * The types of the calls between regions. The names of calls and fields are a wire format. The
+ * handlers are in src/api/global/answers.ts.
+ */
 import type { Copy, Voted } from '../../services/global/copies.ts';
 import type { VoteAsked } from '../../services/global/proposer.ts';
 import type { StreamView } from '../../item/streamRecord.ts';
 import type { Json } from '../errors.ts';
 import type { Member, Replication, Table } from '../table/table.ts';
 
-/** `end`: of the item's key, what is the same in all regions. */
+/**
+ * An item sent to another region. `end` is the suffix of its key after the table id, which is the
+ * same in all regions.
+ */
 export interface Sent {
   readonly end: string;
   readonly copy: Copy;
 }
 
-/** Ends of keys: from one on, and before the other. */
+/** A half-open range of key suffixes: `from` is inclusive and `until` is exclusive. */
 export interface Stretch {
   readonly from: string;
   readonly until: string;
 }
 
+/** The view of the global table that members exchange in heartbeats. */
 export type News = Pick<Replication, 'members' | 'settings'>;
 
-/** From one member of a global table to another: by their names, what is asked and what is answered. */
+/** The calls between members of a global table. Each is a pair of request and response types. */
 export interface MemberCalls {
-  /** `hasFilled`: the other has been sent every item. */
+  /**
+   * A heartbeat that exchanges members and settings. `hasFilled` means that the caller has sent the
+   * receiver every item.
+   */
   readonly greet: readonly [News & { readonly hasFilled: boolean }, News];
-  /** Answered by whether each is taken: one that a transaction has locked is not. */
+  /**
+   * Replicates items. The response says for each whether it was applied; an item locked by a
+   * transaction is not.
+   */
   readonly merge: readonly [{ readonly copies: readonly Sent[] }, readonly boolean[]];
-  /** `digests`: where the checksums differ, those of the items before `until`, by their ends. */
+  /**
+   * Compares the checksum of a range. If it differs, `digests` has a [key suffix, digest] pair for
+   * each item before `until`.
+   */
   readonly compare: readonly [
     Stretch & { readonly checksum: string },
     { readonly until: string; readonly digests?: readonly (readonly [string, string])[] },
   ];
-  /** Answered by the other's copy; null: that is on its way anyway. */
+  /**
+   * Repairs an item. Returns the receiver's copy, or null if that copy is already being replicated
+   * to the caller.
+   */
   readonly mend: readonly [Sent, Copy | null];
+  /** A Paxos read, prepare or accept for one item of a strongly consistent table. */
   readonly vote: readonly [VoteAsked & { readonly end: string }, Voted];
-  /** The items before `until` of which the other may know a later version than who asks. */
+  /**
+   * Lists the key suffixes before `until` of the items for which the receiver may know a later
+   * version than the caller.
+   */
   readonly open: readonly [Stretch, { readonly until: string; readonly ends: readonly string[] }];
-  /** The other is to learn all that has been chosen. */
+  /** Asks the receiver to learn every value that has been chosen. */
   readonly settle: readonly [object, null];
-  /** The other is to hand over what it has, and go. */
+  /** Asks the receiver to hand its data over to the caller and leave the global table. */
   readonly leave: readonly [object, News];
 }
 
@@ -45,30 +68,34 @@ export type Keys = Pick<Table, 'partition' | 'sort' | 'local'> & {
   readonly view?: StreamView | undefined;
 };
 
-/** About a table that need not be a member. */
+/** The calls about a table that need not be a member of a global table. */
 export interface TableCalls {
+  /** Returns the table's record and whether it has no items, or null if it does not exist. */
   readonly look: readonly [object, { readonly table: Table; readonly isEmpty: boolean } | null];
+  /** Creates the table as a new member. */
   readonly create: readonly [{ readonly keys: Keys; readonly replication: Replication }, null];
-  /** Of version 2017.11.29: the table with this id is a member from now on. */
+  /** For global tables of version 2017.11.29: makes the table with this id a member. */
   readonly join: readonly [{ readonly id: string; readonly replication: Replication }, null];
-  /** Takes back a `create`, or a `join` of the table with this id. */
+  /** Rolls back a `create`, or a `join` of the table with this id. */
   readonly withdraw: readonly [{ readonly member: Member; readonly id?: string | undefined }, null];
-  /** Of version 2017.11.29: a request of UpdateTable. */
+  /** For global tables of version 2017.11.29: runs an UpdateTable request. */
   readonly update: readonly [{ readonly request: Json }, null];
 }
 
 export interface Call {
+  /** The name of the call. */
   readonly is: string;
-  /** Its name in the region that is called. */
+  /** The name of the table in the receiving region. */
   readonly table: string;
-  /** The ids of members. */
+  /** The ids of the calling and the receiving member. */
   readonly from?: string;
   readonly to?: string;
+  /** The request, whose type depends on the call. */
   readonly asked: object;
 }
 
 export type Reply =
   | { readonly is: 'answer'; readonly answer: unknown }
-  /** The region has no such member, and will never have it again. */
+  /** The region has no such member, and never will again. */
   | { readonly is: 'absent' }
   | { readonly is: 'error'; readonly status: number; readonly body: Json };

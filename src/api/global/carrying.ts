@@ -1,7 +1,11 @@
 /**
- * Brings what was written here to a member in another region. Spec: specs/global/GlobalTable.tla. What must
- * hold: a mark goes only once the other has what stands here; any endpoint can go on where another one has
- * stopped, and two at once do no harm.
+ * Sends local writes to a replica in another region. Each write leaves a mark for every other
+ * member, which records that the item still has to be sent there. Spec:
+ * specs/global/GlobalTable.tla.
+ *
+ * Invariants:
+ * - A mark is removed only after the remote replica has the local version of the item.
+ * - Any endpoint can resume where another stopped, and two may safely run at once.
  */
 import { readStored } from '../../item/storedText.ts';
 import { endOf, idsBeside } from '../../services/global/copies.ts';
@@ -18,19 +22,19 @@ import { current, fence, revise } from './record.ts';
 import { selfOf, withReplication } from '../table/replication.ts';
 import type { Replica } from '../table/replication.ts';
 
-/** From this region's replica to another. */
+/** The local replica and the remote member that it communicates with. */
 export interface Way {
   readonly table: Replica;
   readonly to: Member;
 }
 
-/** The other is still to be sent items that have no marks. */
+/** Whether the remote member still needs a backfill of the items that have no marks. */
 export const isFilling = ({ table, to }: Way): boolean =>
   typeof table.replication.filling[to.id] === 'string';
 
-/** One call ends with the item with which it gets so long. */
+/** A batch ends with the item that brings it to this length. */
 const callLength = 1 << 20;
-/** An endpoint says so often how far it has filled a new member. */
+/** How often an endpoint checkpoints the progress of a backfill. */
 const toldMs = 1_000;
 
 function inCalls<T>(all: readonly T[], lengthOf: (one: T) => number): readonly (readonly T[])[] {
@@ -57,7 +61,10 @@ async function deliver(context: Context, way: Way, copies: readonly Sent[]): Pro
   return taken.every((isTaken) => isTaken);
 }
 
-/** Sends items as they are now. False: some were not taken. */
+/**
+ * Sends the current versions of the items. Returns false if the remote replica did not apply them
+ * all.
+ */
 async function send(context: Context, way: Way, listed: readonly Listed[]): Promise<boolean> {
   const read = async ({ end }: Listed): Promise<Sent> => {
     const step = { is: 'copy', to: way.to.id } as const;
@@ -65,7 +72,7 @@ async function send(context: Context, way: Way, listed: readonly Listed[]): Prom
   };
   let isAll = true;
   for (const part of inCalls(listed, ({ length }) => length)) {
-    // They may have grown since they were listed.
+    // The items may have grown since they were listed, so they are split into batches again.
     const copies = await Promise.all(part.map(read));
     for (const some of inCalls(copies, ({ copy }) => copy.value?.length ?? 0))
       if (!(await deliver(context, way, some))) isAll = false;
@@ -89,8 +96,8 @@ async function carryStretch(
 }
 
 /**
- * Goes once through the marks, group by group: one that is away keeps no other from sending. True: all that
- * was written before has arrived.
+ * Makes one pass over the marks, one group at a time, so that an unavailable group does not block
+ * the others. Returns true if every write made before the call has arrived.
  */
 export async function carry(context: Context, way: Way, signal: AbortSignal): Promise<boolean> {
   const bounds = [everything.from, ...context.items.boundsOf(way.table.id), everything.until];
@@ -108,7 +115,10 @@ export async function carry(context: Context, way: Way, signal: AbortSignal): Pr
   return isAll;
 }
 
-/** First the items, then the stamps of deleted ones: these keep out what a third region still has on its way. */
+/**
+ * A backfill sends the items first and then the tombstones, which stop a delayed write from a third
+ * region from resurrecting a deleted item.
+ */
 async function pageToFill(context: Context, table: Replica, key: string): Promise<Page<Listed>> {
   const stretch = { ...everything, from: endOf(key), id: tableOfKey(key) };
   if (stretch.id !== table.id) {
@@ -121,13 +131,16 @@ async function pageToFill(context: Context, table: Replica, key: string): Promis
   }));
 }
 
-/** The key from which on the next page is read; null: there is none. */
+/** Returns the key at which the next page starts, or null after the last page. */
 function following(table: Replica, key: string, until: string): string | null {
   if (until !== everything.until) return keyIn(tableOfKey(key), until);
   return tableOfKey(key) === table.id ? keyIn(idsBeside(table.replication.own).stamps, '') : null;
 }
 
-/** Sends every item to a member that is new, or is this one's heir. All groups leave marks for it already. */
+/**
+ * Sends every item to a new member, or to the heir that takes over from this replica. All groups
+ * must already be leaving marks for that member.
+ */
 export async function fill(
   context: Context,
   { to, ...way }: Way,
@@ -135,7 +148,8 @@ export async function fill(
 ): Promise<void> {
   let table = await fence(context, await current(context, way.table));
   const { nth } = selfOf(table);
-  // A replica that has begun to leave meanwhile starts from the first item again.
+  // If the replica's state changes meanwhile, as when it starts to leave, the backfill restarts
+  // from the first item.
   const isOvertaken = (now: Replica): boolean => selfOf(now).nth !== nth;
   const begun = table.replication.filling[to.id];
   let toldAtMs = context.clock.nowMs();

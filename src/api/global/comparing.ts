@@ -1,7 +1,11 @@
 /**
- * Compares the items of two replicas by checksums, a stretch at a time, and mends what differs. What must hold:
- * a write that is on its way is no difference; what is mended is mended by the rule of every other copy, so a
- * comparison that is wrong harms nothing.
+ * Anti-entropy for global tables: compares the items of two replicas by checksum, one key range at
+ * a time, and repairs the differences.
+ *
+ * Invariants:
+ * - A write that is still being replicated does not count as a difference.
+ * - A repair uses the same last-writer-wins merge as normal replication, so a wrong comparison does
+ *   no harm.
  */
 import { hash } from 'node:crypto';
 import { attributesJson } from '../../item/json.ts';
@@ -19,9 +23,9 @@ import type { Link } from './link.ts';
 import type { Replica } from '../table/replication.ts';
 
 const digestLength = 16;
-/** More are found by the next comparisons. */
+/** The most mismatches that one comparison records. Later comparisons find the rest. */
 const suspectsMax = 10_000;
-/** Of one comparison, so many differences are told with their keys. */
+/** The most keys of repaired items that one comparison logs. */
 const namedMax = 10;
 const mendsAtOnce = 25;
 
@@ -30,7 +34,7 @@ interface Digested {
   readonly digest: string;
 }
 
-/** It does not depend on where stretches end. */
+/** XORs the digests, so the result does not depend on how the keys are divided into ranges. */
 const checksumOf = (digests: Iterable<string>): string =>
   [...digests]
     .reduce((sum, digest) => sum ^ BigInt(`0x${digest}`), 0n)
@@ -54,7 +58,10 @@ export async function answerCompare(
   return { until, digests: found.map(({ end, digest }) => [end, digest]) };
 }
 
-/** Null: it is on its way to the other already, or all items are. */
+/**
+ * Returns the local copy of an item, or null if normal replication or a backfill is already sending
+ * it to the remote member.
+ */
 async function restingCopy(
   context: Context,
   { table, to }: Way,
@@ -74,7 +81,10 @@ export async function answerMend(context: Context, way: Way, sent: Sent): Promis
   return own;
 }
 
-/** Gives the item as one of the two had it; undefined: they do not differ after all. */
+/**
+ * Repairs an item in both replicas. Returns the item as one of them had it, or undefined if they
+ * turn out not to differ.
+ */
 async function mend(context: Context, way: Way, end: string): Promise<string | undefined> {
   const own = await restingCopy(context, way, end);
   const other = own && (await context.regions.askMember(way, 'mend', { end, copy: own }));
@@ -89,7 +99,7 @@ function keyShown(table: Replica, text: string): string {
   return JSON.stringify(attributesJson(key));
 }
 
-/** By the ends of their keys: the digests here and there. */
+/** Maps the key suffix of each mismatched item to its local and remote digests. */
 export type Suspects = ReadonlyMap<string, string>;
 
 interface Stretched {
@@ -103,7 +113,7 @@ async function compareFrom(context: Context, way: Way, from: string): Promise<St
   const checksum = checksumOf(page.found.map(({ digest }) => digest));
   const asked = { from, until: page.until, checksum };
   const { until, digests } = await context.regions.askMember(way, 'compare', asked);
-  // Keys stand in the order of their bytes.
+  // Keys are ordered by their UTF-8 bytes.
   const isBefore = ({ end }: Digested): boolean => Buffer.from(end).compare(Buffer.from(until)) < 0;
   const own = new Map(page.found.filter(isBefore).map(({ end, digest }) => [end, digest]));
   return { own, other: digests === undefined ? own : new Map(digests), until };
@@ -133,9 +143,12 @@ async function mendAll(
 
 interface Comparison {
   readonly link: Link;
-  /** Of the comparison before: what differs in the same way twice is mended. */
+  /**
+   * The mismatches of the previous comparison. An item is repaired only if it differs in the same
+   * way twice.
+   */
   readonly before: Suspects;
-  /** After each stretch, so that clients come first. */
+  /** Pauses after each range, to give priority to client requests. */
   readonly rest: () => Promise<void>;
 }
 

@@ -1,6 +1,10 @@
 /**
- * Marks for members that are gone, which nobody carries any more. What must hold: they are deleted once no group
- * leaves new ones; any endpoint can begin anew, and two at once do no harm.
+ * Deletes obsolete replication marks. A mark records that an item still has to be sent to a member,
+ * so the marks for a member that has left the global table would otherwise remain forever.
+ *
+ * Invariants:
+ * - The marks are deleted only after every group has stopped writing new ones.
+ * - Any endpoint can restart the sweep, and two may safely run at once.
  */
 import { severalText } from '../../item/change.ts';
 import type { Context } from '../context.ts';
@@ -9,14 +13,17 @@ import { current, fence, revise } from './record.ts';
 import { othersOf, withReplication } from '../table/replication.ts';
 import type { Replica } from '../table/replication.ts';
 
-/** The ids of those for which there may be some. */
+/** Returns the ids of former members for which marks may remain. */
 export function unswept(table: Replica): readonly string[] {
   const { members, own, swept = [] } = table.replication;
   const spared = [own, ...swept, ...othersOf(table).map(({ id }) => id)];
   return members.flatMap(({ id }) => (spared.includes(id) ? [] : id));
 }
 
-/** In one entry of each group's log. False: a group has split meanwhile, and has deleted none. */
+/**
+ * Deletes the keys with one log entry per group. Returns false if a group has split meanwhile and
+ * therefore deleted none of its keys.
+ */
 async function deleteAll({ items }: Context, keys: readonly string[]): Promise<boolean> {
   const groups = new Set(keys.map((key) => items.groupOf(key)));
   const deleted = [...groups].map((group) => {

@@ -1,4 +1,4 @@
-/** What AWS says of the replicas of a table, in its description. */
+/** Builds the part of a table description that covers its replicas, in AWS's format. */
 import type { Json } from '../errors.ts';
 import type { Member, SettingValues, Table } from '../table/table.ts';
 import { arnOf, withRegion } from '../table/tableArn.ts';
@@ -15,7 +15,7 @@ const statuses = {
   gone: 'DELETING',
 } as const;
 
-/** That of all global tables whose replicas are of one account. */
+/** The mode that AWS reports for every global table whose replicas belong to one account. */
 const settingsMode = { GlobalTableSettingsReplicationMode: 'ENABLED_WITH_OVERRIDES' };
 
 export const statusOf = ({ state }: Member): string => statuses[state];

@@ -1,9 +1,12 @@
 /**
- * Members of a global table greet one another every second, with all they know of its members and settings. What
- * must hold: nobody is taken for gone because he does not answer; only because his region says so. A new
- * replica becomes a member by the request that made it, never by its own greeting.
+ * Heartbeats between the members of a global table. Every second, each member calls `greet` on the
+ * others to exchange its view of the membership and the settings.
  *
- * A replica deletes its items only after a remaining member has them.
+ * Invariants:
+ * - A member is considered gone only when its region says so, never because it fails to respond.
+ * - A new replica becomes a member through the request that created it, never through its own
+ *   heartbeat.
+ * - A replica deletes its items only after a remaining member has them.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Context } from '../context.ts';
@@ -17,7 +20,7 @@ import { selfOf, withMembers, withState } from '../table/replication.ts';
 import type { Replica } from '../table/replication.ts';
 import { withToldSettings } from './settings.ts';
 
-/** A member that was only planned may take so long to be made. */
+/** How long a planned member may take to be created. */
 const plannedMs = 60_000;
 
 export const newsOf = ({ replication: { members, settings } }: Replica): News => ({
@@ -25,14 +28,17 @@ export const newsOf = ({ replication: { members, settings } }: Replica): News =>
   settings,
 });
 
-/** `hasFilled`: who tells it has sent every item. */
+/**
+ * Merges another member's view into the local record. `hasFilled` means that the sender has
+ * finished backfilling this replica.
+ */
 export async function hear(
   context: Context,
   table: Replica,
   { members, settings, hasFilled = false }: News & { readonly hasFilled?: boolean },
 ): Promise<Replica> {
   const heard = (before: Replica): Replica => {
-    // One that has left is a table of its own.
+    // A replica that has left is an independent table.
     if (selfOf(before).state === 'gone') return before;
     const now = withToldSettings(withMembers(before, members), settings, context);
     return hasFilled && selfOf(now).state === 'filling' ? withState(now, 'active') : now;
@@ -47,7 +53,10 @@ export async function hear(
 const memberIn = ({ members }: News, id: string | undefined): Member | undefined =>
   members.find((each) => each.id === id);
 
-/** `from`: who greets. One that is whole has been filled, so some member knows it. */
+/**
+ * `from` is the id of the sender. An unknown sender is ignored while it is still being backfilled.
+ * Past that state, some member has backfilled it and therefore knows it.
+ */
 export async function answerGreeting(
   context: Context,
   table: Replica,
@@ -58,14 +67,17 @@ export async function answerGreeting(
   return newsOf(isStranger ? table : await hear(context, table, asked));
 }
 
-/** By the answer of `to`: the request that made this replica has failed, and could not take it back. */
+/**
+ * Whether the response from `to` shows that the request that created this replica failed and could
+ * not roll it back.
+ */
 function isUnwanted({ table, to }: Way, answer: News): boolean {
   const { own, sponsor = to.id } = table.replication;
   if (memberIn(answer, own) !== undefined) return false;
   return to.id === sponsor || memberIn(answer, sponsor)?.state === 'gone';
 }
 
-/** By the clock that nobody sets: a replica is deleted for it. */
+/** Uses the monotonic clock, because the result can cause a replica to be deleted. */
 function isOverdue({ regions, clock }: Context, { id }: Member): boolean {
   return clock.nowMs() - (regions.links.get(id)?.beganMs ?? Infinity) >= plannedMs;
 }
@@ -73,9 +85,9 @@ function isOverdue({ regions, clock }: Context, { id }: Member): boolean {
 const givenUp = (table: Replica): Replica =>
   selfOf(table).state === 'filling' ? withState(table, 'gone') : table;
 
-/** Gives this region's replica as it is after the answer. */
+/** Sends one heartbeat, and returns the local replica after merging the response. */
 export async function greet(context: Context, { table, to }: Way): Promise<Replica> {
-  // As the call begins: its answer may be seen much later.
+  // Evaluated before the call, because the response may be processed much later than it was sent.
   const isLate = isOverdue(context, to);
   try {
     const asked = { ...newsOf(table), hasFilled: table.replication.filling[to.id] === null };

@@ -1,5 +1,6 @@
 /**
- * The steps of src/services/transactions/replicaSteps.ts, for the items of one replica in this region.
+ * Runs the replication steps of src/services/transactions/replicaSteps.ts on the items of the local
+ * replica, and lists its items and replication records.
  *
  * A leader never assigns a timestamp below the one it replaces, and a TTL deletion gets the
  * smallest winning timestamp so that it loses to a renewal.
@@ -18,17 +19,19 @@ import { current } from './record.ts';
 import { isGlobal, isStrong, othersOf } from '../table/replication.ts';
 import type { Replica } from '../table/replication.ts';
 
-/** Places are ASCII. */
+/** The range of all keys. A key suffix begins with a key hash, which is ASCII. */
 export const everything: Stretch = { from: '', until: '\u007f' };
+/** The smallest key suffix greater than the given one. */
 export const after = (end: string): string => `${end}\0`;
 
+/** Joins the id of a table or member with a key suffix, which records store as `end`. */
 export const keyIn = (id: string, end: string): string => itemMark + id + end;
 
 type Unkeyed<S> = S extends unknown ? Omit<S, 'key' | 'shape'> : never;
 
 /**
- * Throws `Unavailable` where the table has changed: whoever asked may be no member any more, and finds that out
- * by asking again.
+ * Throws `Unavailable` if the table's definition has changed. The caller may no longer be a member,
+ * and finds that out when it retries.
  */
 export async function takeStep<S extends Unkeyed<ReplicaStep>>(
   context: Context,
@@ -44,20 +47,27 @@ export async function takeStep<S extends Unkeyed<ReplicaStep>>(
   throw new Unavailable(`table ${table.name} has changed`);
 }
 
-/** Of what another region has sent: a step that is malformed would fail all that travel with it. */
+/**
+ * Validates a copy received from another region. A malformed step would fail every other step in
+ * its batch.
+ */
 export function checkedCopy(told: unknown): Copy {
   const copy = copySchema.parse(told);
   if (copy.value !== null) readStored(copy.value);
   return copy;
 }
 
-/** False: a transaction has the item. `from`: the member that has the copy already. */
+/**
+ * Merges a copy into the local replica. Returns false if a transaction has locked the item. `from`
+ * is the member that already has the copy.
+ */
 export async function mergeCopy(
   context: Context,
   table: Replica,
   { end, copy, from }: Sent & { readonly from?: string },
 ): Promise<boolean> {
-  // Of the strong kind, each region answers for all that it has learned: see strong.ts.
+  // In a strongly consistent table, each region forwards every value that it learns: see
+  // src/api/global/strong.ts.
   const marks = isStrong(table) ? othersOf(table).flatMap(({ id }) => (id === from ? [] : id)) : [];
   const answer = await takeStep(context, table, { end, step: { is: 'merge', copy, marks } });
   const key = keyIn(table.id, end);
@@ -72,11 +82,14 @@ const listedAtOnce = 500;
 
 export interface Page<T> {
   readonly found: readonly T[];
-  /** All before this end were looked at. */
+  /** The page covers all key suffixes before this one. */
   readonly until: string;
 }
 
-/** The first ones of what stands under an id; `read` finds the end of each one's key. */
+/**
+ * Reads the first page of a range of the records stored under `id`. `read` parses a record, and
+ * must recover its key suffix.
+ */
 export async function pageUnder<T extends Pick<Listed, 'end'>>(
   { items }: Context,
   { id, from, until }: Stretch & { readonly id: string },
@@ -89,7 +102,7 @@ export async function pageUnder<T extends Pick<Listed, 'end'>>(
   return { found, until: last === undefined ? until : after(last.end) };
 }
 
-/** Of stamps, marks or votes. */
+/** Reads a page of timestamps, marks or votes. */
 export const listedUnder = (
   context: Context,
   asked: Stretch & { readonly id: string },

@@ -1,7 +1,11 @@
 /**
- * New members of a global table, in the region that is asked for them and in theirs. What must hold: a region
- * hears of a member only once it is made; a request that fails takes back what it has made, and what it cannot
- * reach finds by itself that nobody wants it.
+ * Adds members to a global table. It covers both the region that receives the request and the
+ * regions of the new members.
+ *
+ * Invariants:
+ * - A member is announced to other regions only after it has been created.
+ * - A failed request rolls back the members that it created. A member that it cannot reach
+ *   discovers through heartbeats that its creation was aborted.
  */
 import { changeText } from '../../item/change.ts';
 import type { Context } from '../context.ts';
@@ -15,9 +19,11 @@ import { hasRecord, isGlobal, nameAt, withState } from '../table/replication.ts'
 import type { Replica } from '../table/replication.ts';
 import { settled, valuesOf } from './settings.ts';
 
-/** Those that are gone stay listed, so that no late greeting brings one back. */
+/**
+ * Includes former members, which stay listed so that a delayed heartbeat cannot bring them back.
+ */
 const membersMax = 256;
-/** Of the members that were taken back before they were made, a table remembers so many. */
+/** How many joins a table remembers that were rolled back before they arrived. */
 const withdrawnMax = 16;
 
 export function checkRegions({ regions }: Context, names: readonly string[]): void {
@@ -25,7 +31,10 @@ export function checkRegions({ regions }: Context, names: readonly string[]): vo
   if (unknown !== undefined) throw unknownRegion(unknown, regions.names);
 }
 
-/** Throws `Unavailable` beside a node of an earlier version. No group takes a write for this version of a table. */
+/**
+ * Throws `Unavailable` if the storage node runs a release without global tables. The probe writes
+ * nothing, because every group rejects table version -1.
+ */
 async function checkNodes({ items }: Context): Promise<void> {
   const text = changeText({ kind: 'delete', values: new Map(), version: -1 });
   const key = keyIn('replicates'.padEnd(16, '-'), '');
@@ -44,7 +53,7 @@ export async function checkJoinable(context: Context, table: Table): Promise<voi
   await checkNodes(context);
 }
 
-/** Its `nth` is 0 until it is made. */
+/** Returns a planned member. Its state version, `nth`, is 0 until it has been created. */
 export const planned = ({ newId }: Context, region: string, state: Member['state']): Member => ({
   id: newId(),
   region,
@@ -52,7 +61,7 @@ export const planned = ({ newId }: Context, region: string, state: Member['state
   nth: 0,
 });
 
-/** Of a table that is the first member. */
+/** Returns the replication record of a table that becomes the first member. */
 export function firstReplication(
   context: Context,
   table: Table,
@@ -75,7 +84,10 @@ export function firstReplication(
 
 export const made = (member: Member): Member => ({ ...member, nth: Math.max(1, member.nth) });
 
-/** As it is told, for the region in which the member `own` is made now. */
+/**
+ * Adapts a received replication record for the region in which its member `own` is now being
+ * created.
+ */
 export function arrived(told: Replication, nowMs: number): Replication {
   const members = told.members.map((each) => (each.id === told.own ? made(each) : each));
   return { ...told, members, createdMs: nowMs, since: 0, fenced: 0, filling: {}, mayPart: false };
@@ -100,14 +112,17 @@ export async function answerCreate(
     replication: arrived(replication, nowMs()),
   };
   const { version: _, global, ...table } = settled(plain, context);
-  // They are made with their table.
+  // The indexes are created together with the empty table, so they need no backfill.
   const whole = global?.map(({ since: __, work: ___, ...index }) => index);
   if (!(await context.tables.create({ ...table, ...(whole && { global: whole }) })))
     throw inUse(`Table already exists: ${name}`);
   return null;
 }
 
-/** It may overtake the `join` that it takes back, which is refused then. */
+/**
+ * A rollback may overtake the `join` that it undoes. It is therefore recorded, so that the `join`
+ * is rejected.
+ */
 export async function answerWithdraw(
   context: Context,
   name: string,
@@ -125,13 +140,19 @@ export async function answerWithdraw(
 interface Joining {
   readonly name: string;
   readonly members: readonly Member[];
-  /** By region, those of the tables that are to become members; undefined: new ones are made. */
+  /**
+   * The ids of the existing tables that become members, by region. Undefined if new tables are
+   * created.
+   */
   readonly ids?: ReadonlyMap<string, string>;
-  /** Makes one of them in its region. */
+  /** Creates one member in its region. */
   readonly make: (member: Member) => Promise<unknown>;
 }
 
-/** Makes all the members, and then does what tells of them; or else none of it. */
+/**
+ * Creates all the members and then calls `tell`, which announces them. Rolls them back if any step
+ * fails.
+ */
 export async function allOrNone<T>(
   { regions }: Context,
   { name, members, ids, make }: Joining,

@@ -1,6 +1,11 @@
 /**
- * A replica leaves its global table. What must hold: it is deleted only after a member that stays has every write
- * that it has acknowledged; of members that delete one another at the same time, one stays.
+ * Removes a replica from its global table. A leaving replica first hands its data over to a
+ * remaining member, called its heir.
+ *
+ * Invariants:
+ * - A replica is deleted only after a remaining member has every write that the replica
+ *   acknowledged.
+ * - If members delete one another concurrently, one of them remains.
  */
 import type { Context } from '../context.ts';
 import { validation } from '../errors.ts';
@@ -26,8 +31,9 @@ export const protectedReplica = (): Error =>
   );
 
 /**
- * What a third region has sent leaves no marks, and that region may be gone: so the heir is sent every item. Of
- * the strong kind, all that is learned is marked.
+ * Writes received from a third region leave no replication marks, and that region may be gone, so
+ * the heir is sent every item. A strongly consistent table marks every value that it learns, and
+ * needs no such backfill.
  */
 function leavingTo(before: Replica, heir: Member): Replica {
   const table = withState(before, 'leaving', heir.id);
@@ -36,12 +42,18 @@ function leavingTo(before: Replica, heir: Member): Replica {
   return withReplication(table, { filling: { ...filling, [heir.id]: '' } });
 }
 
-/** One try. True: the other has all that this one owes it. */
+/**
+ * Makes one attempt. Returns true if the remote member has every write that this replica must send
+ * it.
+ */
 async function handOver(context: Context, way: Way, signal: AbortSignal): Promise<boolean> {
   return !isFilling(way) && carry(context, way, signal);
 }
 
-/** Who asks is its heir. One that was never whole has served nobody, and goes at once. */
+/**
+ * The caller becomes the heir. A replica that is still being backfilled has served no client, so it
+ * leaves immediately.
+ */
 export async function answerLeave(context: Context, { table, to }: Way): Promise<News> {
   const after = await revise(context, table, (now) => {
     if (now.isProtected) throw protectedReplica();
@@ -63,7 +75,10 @@ async function deleteIf(
 const heirOf = (table: Replica): Member | undefined =>
   othersOf(table).find(({ id }) => id === selfOf(table).heir);
 
-/** One whose heir is among them stays, and serves again. */
+/**
+ * Marks the lost members as gone. A leaving replica whose heir is among them stays and resumes
+ * serving.
+ */
 export function withoutLost(before: Replica, lost: readonly Member[]): Replica {
   const table = withMembers(
     before,
@@ -87,7 +102,10 @@ async function leave(context: Context, before: Replica, signal: AbortSignal): Pr
   await deleteIf(context, table, isSame);
 }
 
-/** It keeps its items, once the others have what was written before it was told to part. */
+/**
+ * Disassociates the replica: it becomes an independent table with its items, once the other members
+ * have every write made before the request.
+ */
 async function part(context: Context, table: Replica, signal: AbortSignal): Promise<void> {
   for (const to of othersOf(table)) if (!(await handOver(context, { table, to }, signal))) return;
   await revise(context, table, (now) =>
@@ -95,14 +113,17 @@ async function part(context: Context, table: Replica, signal: AbortSignal): Prom
   );
 }
 
-/** Nobody is left to fill it, or to be a witness for. */
+/** Whether this is a witness or an incomplete replica, and no complete replica remains. */
 function isOrphan(table: Replica): boolean {
   const { state, isWitness } = selfOf(table);
   if (state !== 'filling' && isWitness !== true) return false;
   return othersOf(table).every((other) => other.state === 'filling' || other.isWitness === true);
 }
 
-/** One try at whatever its state asks for. Its groups know of that state. */
+/**
+ * Makes one attempt at the departure that the replica's state calls for, if any. Its groups must
+ * already be fenced for that state.
+ */
 export async function leaveIfDue(
   context: Context,
   table: Replica,

@@ -1,7 +1,10 @@
 /**
- * Global tables of version 2017.11.29: empty tables that their client has made in each region become the members
- * of one. Items are carried as those of any other. What must hold: a table that leaves keeps its items; its
- * settings are its own.
+ * Global tables of version 2017.11.29, in which the client creates an empty table in each region
+ * and then joins them together. Items are replicated as in any other global table.
+ *
+ * Invariants:
+ * - A table that leaves keeps its items.
+ * - Settings are not replicated: each table has its own.
  */
 import { keysOf } from '../../item/indexes.ts';
 import { checkInput } from '../input/checkInput.ts';
@@ -30,7 +33,7 @@ import type { Replica } from '../table/replication.ts';
 
 const listedMax = 100;
 
-/** It may be the only one. */
+/** Whether the table belongs to a legacy global table, possibly as its only member. */
 const isMember = (table: Table | undefined): table is Replica =>
   hasRecord(table) &&
   table.status === 'ACTIVE' &&
@@ -65,7 +68,7 @@ function description(table: Replica, status: string, members = membersOf(table))
 const exists = (name: string): Error =>
   noSuch('GlobalTableAlreadyExistsException', `Global table already exists: ${name}`);
 
-/** What all members must have alike. */
+/** The keys and indexes, which must be the same in all members. */
 const schemaOf = (table: Table): string =>
   JSON.stringify([
     keysOf(table),
@@ -74,7 +77,10 @@ const schemaOf = (table: Table): string =>
     ),
   ]);
 
-/** The table of a region, where it can become a member. `like`: one that is, or will be. */
+/**
+ * Returns the region's table, or throws if it cannot become a member. `like` is a current or future
+ * member whose schema it must match.
+ */
 async function joinable({ regions }: Context, region: string, like: Table): Promise<Table> {
   const { name } = like;
   const found = await regions.askRegion({ region, table: name }, 'look', {});
@@ -108,7 +114,9 @@ export async function answerJoin(
   return null;
 }
 
-/** This region is asked as any other is. */
+/**
+ * Joins the tables of the given regions. The local region is called in the same way as the others.
+ */
 async function join(
   context: Context,
   like: Table,
@@ -140,7 +148,8 @@ export const createGlobalTable: Operation = async (given, context) => {
       `ReplicationGroup must name each region once, including this one: ${context.regions.own}`,
     );
   const first = { ...firstReplication(context, table, 'legacy'), members: [] };
-  // In one order, so that of two requests at once the first region decides for one.
+  // Regions are joined in sorted order, so the first region decides between two concurrent
+  // requests.
   await join(context, table, first, regions.sort());
   return description(await findLegacy(context, given), 'CREATING');
 };
@@ -168,7 +177,7 @@ export const updateGlobalTable: Operation = async (given, context) => {
   });
   const added = await join(context, before, before.replication, regionsOf('Create'));
   const table = await revise(context, before, (now) => withMembers(now, [...added, ...gone]));
-  // Those that do not hear of it now do with their next greeting.
+  // Members that miss this update learn of it from their next heartbeat.
   await Promise.allSettled(othersOf(before).map((to) => greet(context, { table, to })));
   return description(
     table,

@@ -1,4 +1,7 @@
-/** What one endpoint knows of a member in another region, and shows of it. None of it outlasts the endpoint. */
+/**
+ * The state of replication to one remote member, as seen by one endpoint and shown in its health
+ * reports. It is kept only in memory.
+ */
 import { printable, regionsMax } from '../../services/availability/report.ts';
 import type { RegionTrouble } from '../../services/availability/report.ts';
 import { sleep } from '../../world/clock.ts';
@@ -7,7 +10,10 @@ import type { Json } from '../errors.ts';
 import type { Member } from '../table/table.ts';
 
 export interface Compared {
-  /** Of all items, here and there; of a table that is written to they differ by what is on its way. */
+  /**
+   * The checksums of all local and all remote items. On a table that is being written, writes in
+   * flight make them differ.
+   */
   readonly checksum: string;
   readonly otherChecksum: string;
   readonly atMs: number;
@@ -15,7 +21,7 @@ export interface Compared {
 
 interface Clocks {
   readonly clock: Clock;
-  /** Of the wall clock. */
+  /** Reads the wall clock. */
   readonly nowMs: () => number;
 }
 
@@ -26,16 +32,16 @@ const lagMsMax = 60_000;
 export class Link {
   readonly table: string;
   readonly to: Member;
-  /** By the monotonic clock. */
+  /** When the link was created, by the monotonic clock. */
   readonly beganMs: number;
-  /** All that was written here before has arrived. */
+  /** Every local write made before this time has reached the remote member. */
   carriedUntilMs: number;
-  /** Why the last greeting has failed; undefined: it has not. */
+  /** The error of the last heartbeat, or undefined if it succeeded. */
   away: string | undefined;
-  /** When a greeting last succeeded, by the monotonic clock. */
+  /** When a heartbeat last succeeded, by the monotonic clock. */
   greetedMs: number;
   compared: Compared | undefined;
-  /** Items that differed for no write on its way. */
+  /** The number of items found to differ that no write in flight could explain. */
   differences = 0;
   #isWoken = false;
   #resting: AbortController | undefined;
@@ -53,7 +59,10 @@ export class Link {
     this.#resting?.abort();
   }
 
-  /** Ends early where it is woken, and at once where it was since the last rest. */
+  /**
+   * Sleeps until the timeout or a call of `wake`. Returns immediately if `wake` was called since
+   * the last sleep.
+   */
   async rest(clock: Clock, forMs: number): Promise<void> {
     this.#resting = new AbortController();
     if (!this.#isWoken) await sleep(clock, forMs, this.#resting.signal);
@@ -65,14 +74,17 @@ export class Link {
     return Math.max(0, Math.round(nowMs - this.carriedUntilMs));
   }
 
-  /** For the endpoint's page of health. */
+  /** The link's entry in the endpoint's /health response. */
   page(nowMs: number): Json {
     const { table, away, compared, differences } = this;
     return { table, region: this.to.region, lagMs: this.lagMs(nowMs), away, compared, differences };
   }
 }
 
-/** One entry for each region that an operator should know about, however many tables it shares. */
+/**
+ * Returns one entry for each region that is unreachable or lagging, however many tables it shares
+ * with this one.
+ */
 export function regionTroubles(links: Iterable<Link>, { clock, nowMs }: Clocks): RegionTrouble[] {
   const troubles = new Map<string, RegionTrouble>();
   for (const link of links) {

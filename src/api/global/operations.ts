@@ -1,4 +1,4 @@
-/** The operations that are about global tables alone. */
+/** The API operations that apply only to global tables. */
 import type { Operation } from '../context.ts';
 import {
   createGlobalTable,

@@ -1,4 +1,4 @@
-/** A replica's record, as it is read and changed by all that goes on for it. */
+/** Reads, updates and fences the table record of a global table's local replica. */
 import { GroupGone } from '../../services/requests/client.ts';
 import type { Context } from '../context.ts';
 import { raiseFence } from '../jobs/fence.ts';
@@ -6,11 +6,16 @@ import type { Table } from '../table/table.ts';
 import { hasRecord, isFenced, isStrong, selfOf, withReplication } from '../table/replication.ts';
 import type { Replica } from '../table/replication.ts';
 
-/** Whether a table of that name is still the same member of the same global table. */
+/**
+ * Whether the table now stored under the name is still the same member of the same global table.
+ */
 const isSame = (now: Table | undefined, before: Replica): now is Replica =>
   hasRecord(now) && now.status === 'ACTIVE' && now.replication.own === before.replication.own;
 
-/** As it is now, or was lately. Throws `GroupGone` where it is no more. */
+/**
+ * Rereads the replica's record; 'lately' allows a recently cached one. Throws `GroupGone` if the
+ * replica no longer exists.
+ */
 export async function current(
   { tables }: Context,
   table: Replica,
@@ -21,7 +26,7 @@ export async function current(
   return found;
 }
 
-/** Gives it as it is afterwards. */
+/** Applies `change` to the stored record and returns the result. */
 export async function revise(
   { tables }: Context,
   table: Replica,
@@ -33,8 +38,9 @@ export async function revise(
 }
 
 /**
- * Afterwards all groups know of the members that `table` has. Where it takes no transactions any more, those
- * from before have ended too: a commit passes any fence.
+ * Makes all of the table's groups reject writes that were prepared for an earlier membership. If
+ * the replica no longer accepts transactions, this also finishes the open ones, because a commit is
+ * allowed through any fence.
  */
 export async function fence(context: Context, table: Replica): Promise<Replica> {
   if (isFenced(table)) return table;

@@ -1,6 +1,10 @@
 /**
- * The other regions, as one endpoint sees them. What must hold: only those are called that the operator has
- * named; a call ends in time, and a region that is away keeps no more than so many waiting.
+ * An endpoint's client for calls to other regions.
+ *
+ * Invariants:
+ * - Only regions that the operator has configured are called.
+ * - Every call has a timeout.
+ * - The number of pending calls to each region is bounded, even if the region is unreachable.
  */
 import { callMs } from '../../services/global/regionWire.ts';
 import type { RegionWire } from '../../services/global/regionWire.ts';
@@ -15,9 +19,9 @@ import type { Replica } from '../table/replication.ts';
 
 const callsMax = 1_024;
 
-/** It is not known whether the call had an effect. */
+/** The region did not respond, so it is unknown whether the call had an effect. */
 export class RegionAway extends Unavailable {
-  override readonly name = 'RegionAway';
+  override readonly name = 'RegionUnreachable';
   readonly region: string;
 
   constructor(region: string, why: string) {
@@ -39,15 +43,18 @@ function answerIn(region: string, reply: Reply): unknown {
 }
 
 export class Regions {
-  /** What this endpoint does for members in other regions, by their ids. */
+  /** This endpoint's links to remote members, by member id. */
   readonly links = new Map<string, Link>();
-  /** By the keys of items of strong tables: the last write that this endpoint has begun. */
+  /**
+   * The write queues of strongly consistent tables, by item key: the last write queued at this
+   * endpoint, and the length of the queue.
+   */
   readonly turns = new Map<string, { readonly last: Promise<unknown>; readonly count: number }>();
   readonly #wire: RegionWire | undefined;
   readonly #clock: Clock;
   readonly #waiting = new Map<string, number>();
 
-  /** Without a wire there are no others. */
+  /** `wire` is the transport. It is undefined if there are no other regions. */
   constructor(wire: RegionWire | undefined, clock: Clock) {
     this.#wire = wire;
     this.#clock = clock;
@@ -104,7 +111,7 @@ export class Regions {
     });
   }
 
-  /** An item of this table was written. */
+  /** Wakes the table's senders after one of its items was written. */
   wake({ replication }: Table): void {
     if (replication === undefined) return;
     for (const { id } of replication.members) this.links.get(id)?.wake();

@@ -1,6 +1,6 @@
 /**
- * The operations that tell and change the capacity of all replicas at once. Nothing scales by itself here: auto
- * scaling is always told to be off, and a request to switch it on is refused.
+ * The operations that describe and update the capacity of all replicas at once. Auto scaling is not
+ * implemented: it is always reported as disabled, and a request to enable it is rejected.
  */
 import type { Context, Operation } from '../context.ts';
 import { invalidValues, noSuch, notThere, notYet, tableNotThere } from '../errors.ts';
@@ -15,7 +15,10 @@ import type { Replica } from '../table/replication.ts';
 
 const off = { AutoScalingDisabled: true, ScalingPolicies: [] };
 
-/** `name`: of the parameter that may hold an `AutoScalingSettingsUpdate`. */
+/**
+ * Throws if a request enables auto scaling. `name` is the parameter that may hold an
+ * `AutoScalingSettingsUpdate`.
+ */
 function refuseScaling(all: readonly Parameters[], name: string): void {
   const updates = all.flatMap((given) => given.inner(name) ?? []);
   if (updates.some((update) => update.flag('AutoScalingDisabled') !== true))
@@ -75,7 +78,9 @@ export const describeGlobalTableSettings: Operation = async (given, context) => 
 
 type Units = Record<'read' | 'write', number | undefined>;
 
-/** Undefined: they stay as they are. */
+/**
+ * Returns the new ProvisionedThroughput parameter, or undefined if the throughput does not change.
+ */
 function throughputAfter(
   before: UnitsASecond | undefined,
   asked: Units,
@@ -95,7 +100,7 @@ function throughputAfter(
 const named = (all: readonly Parameters[], by: string, name: string): Parameters | undefined =>
   all.find((each) => each.text(by) === name);
 
-/** For UpdateTable in one region; undefined: nothing changes there. */
+/** Builds the UpdateTable request for one region. Returns undefined if nothing changes there. */
 function requestFor(given: Parameters, { member, table }: Found): Json | undefined {
   const own = named(given.each('ReplicaSettingsUpdate'), 'RegionName', member.region);
   const writes = given.each('GlobalTableGlobalSecondaryIndexSettingsUpdate');

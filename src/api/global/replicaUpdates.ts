@@ -1,6 +1,7 @@
 /**
- * What UpdateTable does to the replicas of a table. What must hold: all that can be wrong with a request, in any
- * region, is found before anything is changed.
+ * Implements the part of UpdateTable that creates, updates and removes replicas.
+ *
+ * Invariant: a request is fully validated, in every region involved, before anything is changed.
  */
 import type { Context } from '../context.ts';
 import {
@@ -59,7 +60,7 @@ interface Action {
 }
 
 export interface ReplicaUpdates {
-  /** `Protect`, `Unprotect`: against disassociation. */
+  /** `Protect` and `Unprotect` turn protection against disassociation on and off. */
   readonly kind: Action['kind'] | 'Protect' | 'Unprotect';
   readonly actions: readonly Action[];
   readonly isStrong: boolean | undefined;
@@ -80,7 +81,7 @@ function actionOf(update: Parameters, isWitness: boolean): Action {
   };
 }
 
-/** Undefined: there are none. */
+/** Returns undefined if the request has no replica updates. */
 export function readReplicaUpdates(given: Parameters): ReplicaUpdates | undefined {
   const actions = [
     ...given.each('ReplicaUpdates').map((each) => actionOf(each, false)),
@@ -128,7 +129,7 @@ function overridesOf(table: Table, { given }: Action): SettingValues {
   return { ...readsOf(given, table), ...tableClass, ...Object.fromEntries(indexes) };
 }
 
-/** Those of a replica that is created replace what an earlier one in its region had. */
+/** The overrides of a new replica replace those of any earlier replica in its region. */
 function withOverrides(context: Context, before: Replica, actions: readonly Action[]): Replica {
   const table = withOwnChanges(before, context);
   const overrides = { ...table.replication.settings.overrides };
@@ -151,6 +152,7 @@ function checkStrong(table: Table, { actions }: ReplicaUpdates): void {
   if (table.timeToLive !== undefined) throw refuse('cannot have a time to live');
 }
 
+/** Returns the consistency mode that the table will have, or throws if it is not allowed. */
 function kindAfter(table: Table, updates: ReplicaUpdates): Replication['kind'] {
   const isToBeStrong = updates.isStrong ?? isStrong(table);
   if (isGlobal(table) && isToBeStrong !== isStrong(table))
@@ -249,7 +251,10 @@ function memberFor(table: Replica, { kind, region, isWitness }: Action): Member 
   );
 }
 
-/** A region that the operator has taken out of his file is lost for good, and is not asked. */
+/**
+ * Deletes members. A region that the operator has removed from the regions file is considered
+ * permanently lost, and is not contacted.
+ */
 async function remove(
   context: Context,
   before: Replica,
@@ -319,12 +324,18 @@ function changed(context: Context, table: Table, updates: ReplicaUpdates): Promi
   return revise(context, table, (now) => withOverrides(context, now, actions));
 }
 
-/** For the operations that ask other regions: their clients are told which one is away. */
+/**
+ * Rethrows an error. An unreachable region becomes an API error that tells the client which region
+ * it is.
+ */
 export function tellAway(error: unknown): never {
   throw error instanceof RegionAway ? regionAway(error.message) : error;
 }
 
-/** A replica that is filled, or hands over, may be waiting for just these regions. */
+/**
+ * Whether the request deletes only lost regions. That is allowed even during a backfill or a
+ * handover, which may be waiting for exactly those regions.
+ */
 const deletesLost = ({ regions }: Context, { kind, actions }: ReplicaUpdates): boolean =>
   kind === 'Delete' && actions.every(({ region }) => !regions.names.includes(region));
 
@@ -338,6 +349,6 @@ export async function updateReplicas(
   if (before.status !== 'ACTIVE' || !isGlobal(before) || !deletesLost(context, updates))
     refuseDeleted(before);
   const table = await changed(context, before, updates).catch(tellAway);
-  // Where a group is away, the work beside requests goes on with this.
+  // If a group is unavailable, the background worker completes the fence.
   return isGlobal(table) ? fence(context, table).catch(() => table) : table;
 }

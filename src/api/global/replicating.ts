@@ -1,7 +1,8 @@
 /**
- * What goes on beside requests for the global tables of a region. What must hold: each member in another region
- * is greeted, filled, sent changes and compared with by work of its own, so that none waits for a region that is
- * away.
+ * The background workers that replicate a region's global tables.
+ *
+ * Invariant: each remote member has its own loops for heartbeats, backfill, sending changes and
+ * anti-entropy, so an unreachable region delays no other member.
  */
 import { sleep } from '../../world/clock.ts';
 import { claimed } from '../jobs/claimed.ts';
@@ -23,10 +24,10 @@ import { learnStretch } from './strong.ts';
 
 const tablesMs = 500;
 const greetMs = 1_000;
-/** Marks that were left by other endpoints are looked for so often. */
+/** How often to poll for unsent writes that were made through other endpoints. */
 const marksMs = 1_000;
 const compareMs = 10_000;
-/** After each stretch of 500 items. */
+/** The pause after each range of 500 items in a comparison. */
 const stretchRestMs = 250;
 
 interface Job {
@@ -35,7 +36,9 @@ interface Job {
   readonly signal: AbortSignal;
 }
 
-/** Tries `step` again and again, until its job is over. A failure is followed by a longer rest. */
+/**
+ * Runs `step` in a loop until the signal aborts. A failure is reported and followed by a backoff.
+ */
 async function repeat(
   { context, signal }: Pick<Job, 'context' | 'signal'>,
   step: () => Promise<void>,
@@ -64,13 +67,15 @@ async function greetOnce({ context, link, signal }: Job, way: Way): Promise<void
 
 async function carryOnce({ context, link, signal }: Job, way: Way): Promise<void> {
   const beganMs = context.nowMs();
-  // Before that, a write that knows of no other region may still change an item behind its stamp.
+  // Until the table is fenced, a write that is unaware of the other regions may still change an
+  // item without updating its timestamp.
   if (isFenced(way.table) && (await carry(context, way, signal))) link.carriedUntilMs = beganMs;
   await link.rest(context.clock, marksMs);
 }
 
 async function fillOnce({ context, signal }: Job, way: Way): Promise<void> {
-  // By then no endpoint reads the table for one that only this region writes.
+  // Wait for cached table records to expire, so that no endpoint still assumes that only this
+  // region writes the table.
   await sleep(context.clock, greetMs, signal);
   const { table, to } = way;
   if (isFilling(way) && isFenced(table) && selfOf(table).state !== 'filling')
@@ -86,7 +91,8 @@ function comparer({ context, link, signal }: Job): (way: Way) => Promise<void> {
   return async (way) => {
     const { table, to } = way;
     if (to.state === 'active' && selfOf(table).state === 'active' && isFenced(table)) {
-      // What a proposer has left open when it ended is not known to eventual reads until somebody asks.
+      // A value left undecided by a crashed proposer is invisible to eventually consistent reads
+      // until a consistent read completes it.
       if (isStrong(table)) await learnStretch(context, table, everything);
       before = await compare(context, way, { link, before, rest });
     }
@@ -115,7 +121,10 @@ async function serve(job: Job, table: Replica): Promise<void> {
   ]);
 }
 
-/** What a change of members asks of the replica itself. */
+/**
+ * Does the local work that a membership change requires: fencing the groups, and leaving if
+ * necessary.
+ */
 function tend(context: Context, table: Replica, signal: AbortSignal): Promise<void> {
   return repeat({ context, signal }, async () => {
     await leaveIfDue(context, await fence(context, await current(context, table)), signal);
@@ -133,7 +142,7 @@ const sweeper =
       await sleep(context.clock, greetMs, signal);
     });
 
-/** By the id of the member that each is for. */
+/** Returns the tasks that a replica needs, each keyed by the member that it serves. */
 function workFor(context: Context, table: Replica): readonly (readonly [string, Work])[] {
   const { id, state, isWitness } = selfOf(table);
   const others = othersOf(table);
@@ -166,7 +175,8 @@ async function look(context: Context, running: Map<string, AbortController>): Pr
   }
   const left = [...running].filter(([id]) => !due.has(id));
   if (left.length === 0) return;
-  // A table may be missing above only because the group is away that lists it.
+  // The list above may lack a table only because its metadata group is unavailable, so confirm
+  // before stopping a task.
   const still = dueOf(context, await context.tables.readAll());
   for (const [id, over] of left) {
     if (still.has(id)) continue;

@@ -1,11 +1,17 @@
 /**
- * Which of two changes of a setting stands. What must hold: the last change of each setting wins, and leaves
- * all others alone; values that make sense only together are one setting.
+ * Resolves conflicting changes to the settings of a global table, using a timestamp per setting.
+ *
+ * Invariants:
+ * - The last change to each setting wins, and does not affect other settings.
+ * - Values that make sense only together count as one setting.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Settings, SettingStamp, SettingValues } from '../table/table.ts';
 
-/** The units and limits of a table, or of an index, tell its billing mode. */
+/**
+ * Maps a value's name to its setting. The units and limits of a table or index form one setting,
+ * because together they determine the billing mode.
+ */
 const settingOf = (name: string): string =>
   name
     .replace(/(^|\/)(read|write|maxRead|maxWrite)$/, '$1capacity')
@@ -25,7 +31,10 @@ function differing<T>(a: Readonly<Record<string, T>>, b: typeof a): readonly str
 
 export type Changed = Partial<Pick<Settings, 'values' | 'overrides'>>;
 
-/** A change follows all that its region has seen, whatever the clocks say. */
+/**
+ * Applies and timestamps a local change. It is ordered after every change that this region has
+ * seen, regardless of clock skew.
+ */
 export function stamped(before: Settings, changed: Changed, now: SettingStamp): Settings {
   const after = { ...before, ...changed };
   const stamps = { ...before.stamps };
@@ -38,7 +47,7 @@ export function stamped(before: Settings, changed: Changed, now: SettingStamp): 
   return { ...after, stamps };
 }
 
-/** `own` itself where nothing is new. */
+/** Merges received settings into the local ones. Returns `own` itself if nothing is newer. */
 export function merged(own: Settings, told: Settings): Settings {
   const isTold = (setting: string): boolean =>
     isLater(stampOf(told, setting), stampOf(own, setting));

@@ -1,7 +1,8 @@
 /**
- * What the replicas of a global table have in common beside their items: capacity, class, time to live and global
- * indexes. A change in any region is found by comparing its table with what was agreed, so no operation has to
- * tell what it has changed. Which change stands: see settingStamps.ts.
+ * The settings that the replicas of a global table share: capacity, table class, time to live and
+ * global indexes. A local change is detected by comparing the table with the agreed settings, so
+ * operations need not report what they changed. Conflicts are resolved in
+ * src/api/global/settingStamps.ts.
  */
 import type { Context } from '../context.ts';
 import { writtenIndexes } from '../indexes/indexing.ts';
@@ -16,7 +17,7 @@ type Paid = Pick<Index, 'throughput' | 'onDemand' | 'warm'>;
 type Making = Pick<Context, 'newId' | 'nowMs'>;
 
 const indexMark = 'index ';
-/** Before the names of an index's own settings. */
+/** The prefix of the names of an index's settings. */
 export const ofIndex = (name: string): string => `${name}/`;
 
 export const given = (values: Record<string, string | number | undefined>): SettingValues =>
@@ -77,7 +78,10 @@ function withPaid<T extends Paid>(before: T, values: SettingValues, of = ''): T 
   } as T;
 }
 
-/** One region may have changed the billing mode while another one made the index: it is paid as its table is. */
+/**
+ * Gives an index the billing mode of its table. One region may have changed the mode while another
+ * created the index.
+ */
 function valuesFor({ name, vector }: Index, values: SettingValues): SettingValues {
   const [read, write] = [`${ofIndex(name)}read`, `${ofIndex(name)}write`];
   if (values['write'] === undefined || vector !== undefined)
@@ -85,7 +89,10 @@ function valuesFor({ name, vector }: Index, values: SettingValues): SettingValue
   return given({ [read]: values['read'], [write]: values['write'], ...values });
 }
 
-/** They come and go as if a client had asked for it here: see indexWork.ts. */
+/**
+ * Creates and deletes indexes to match the settings, as if a client had requested it here: see
+ * src/api/indexes/indexWork.ts.
+ */
 function withIndexes(table: Table, values: SettingValues, { newId, nowMs }: Making): Table {
   const since = (table.version ?? 0) + 1;
   const had = writtenIndexes(table).map(definitionOf);
@@ -105,7 +112,7 @@ function withIndexes(table: Table, values: SettingValues, { newId, nowMs }: Maki
   return { ...table, global, ...(made.length > 0 && { version: since }) };
 }
 
-/** The table as the settings in its record have it. */
+/** Returns the table with the agreed settings of its replication record applied. */
 export function settled(table: Replica, making: Making): Replica {
   const { kind, settings } = table.replication;
   const { region, isWitness } = selfOf(table);
@@ -121,13 +128,16 @@ export function settled(table: Replica, making: Making): Replica {
   return { ...withIndexes(after, values, making), replication: table.replication };
 }
 
-/** As a change in this region. */
+/** Records a change to the settings as made in this region. */
 export function withSettings(table: Replica, changed: Changed, nowMs: number): Replica {
   const now = { time: nowMs, region: selfOf(table).region };
   return withReplication(table, { settings: stamped(table.replication.settings, changed, now) });
 }
 
-/** What a client has changed here is for all regions, and ends this one's override of it. */
+/**
+ * Records the changes that clients have made to the local table. They apply to all regions, and
+ * clear this region's overrides of the same settings.
+ */
 export function withOwnChanges(table: Replica, making: Making): Replica {
   const [is, was] = [valuesOf(table), valuesOf(settled(table, making))];
   const names = Object.keys({ ...is, ...was }).filter((name) => is[name] !== was[name]);
@@ -142,7 +152,10 @@ export function withOwnChanges(table: Replica, making: Making): Replica {
   return withSettings(table, changed, making.nowMs());
 }
 
-/** For operations that change settings: a greeting would find the change too, but maybe days later. */
+/**
+ * For operations that change settings. A heartbeat would also detect the change, but might
+ * timestamp it days later.
+ */
 export const withChangesStamped = (table: Table, making: Making): Table =>
   isGlobal(table) ? withOwnChanges(table, making) : table;
 

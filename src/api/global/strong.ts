@@ -1,7 +1,9 @@
 /**
- * Reads and writes of a table that is strongly consistent over three regions. Spec:
- * specs/global/StrongTable.tla. What must hold: a consistent read is the read of any other table, after
- * this region has learned all that was chosen before it began.
+ * Reads and writes of a global table that is strongly consistent across three regions, using Paxos
+ * for each item. Spec: specs/global/StrongTable.tla.
+ *
+ * Invariant: a consistent read is an ordinary local read, made after this region has learned every
+ * value that was chosen before the read began.
  */
 import { outcomeOf } from '../../item/change.ts';
 import type { Change } from '../../item/change.ts';
@@ -23,7 +25,7 @@ import { current, fence } from './record.ts';
 import { othersOf, passingStatus, selfOf } from '../table/replication.ts';
 import type { Replica } from '../table/replication.ts';
 
-/** Of one item at one endpoint, so many writes may wait for their turn. */
+/** The most writes that may be queued for one item at one endpoint. */
 const turnsMax = 256;
 const readsAtOnce = 50;
 
@@ -52,15 +54,18 @@ function proposerOf(context: Context, table: Replica, end: string): Proposer {
   });
 }
 
-/** Writes of one endpoint would only take their promises from one another. */
+/**
+ * Runs this endpoint's writes to one item one at a time. Concurrent proposers would only preempt
+ * each other's ballots.
+ */
 function inTurn<T>(context: Context, key: string, work: () => Promise<T>): Promise<T> {
   const { turns } = context.regions;
   const { last = Promise.resolve(), count = 0 } = turns.get(key) ?? {};
-  if (count >= turnsMax) throw new Unavailable(`${turnsMax} writes wait for one item`);
+  if (count >= turnsMax) throw new Unavailable(`${turnsMax} writes are already queued for one item`);
   const ageMs = ageFromNow(context);
   const unlessLate = (): Promise<T> => {
-    // Its client may have given up, and written something else since.
-    if (ageMs() > callMs) throw new Unavailable(`a write has waited ${callMs} ms for its item`);
+    // The client may have timed out and written something else since.
+    if (ageMs() > callMs) throw new Unavailable(`a write was queued for its item for over ${callMs} ms`);
     return work();
   };
   const turn = last.then(unlessLate).finally(() => {
@@ -78,7 +83,10 @@ interface StrongChange {
   readonly change: Change;
 }
 
-/** In place of the leader's decision, and told as that is. */
+/**
+ * Decides a write by Paxos across regions instead of at the local leader. The result has the same
+ * form as the leader's.
+ */
 export function changeStrongly(context: Context, o: StrongChange): Promise<Changed> {
   const decide = (seen: string | null): string | null | undefined => {
     const outcome = outcomeOf(o.change, seen === null ? undefined : readStored(seen));
@@ -86,7 +94,7 @@ export function changeStrongly(context: Context, o: StrongChange): Promise<Chang
     return outcome.item === undefined ? null : storedText(outcome.item);
   };
   return inTurn(context, o.key, async () => {
-    // Until then a leader may take writes that no other region was asked for.
+    // Until the table is fenced, a leader may accept writes on which no other region has voted.
     const table = await fence(context, await current(context, o.table, 'lately'));
     if (passingStatus(table) !== undefined) throw notThere();
     try {
@@ -97,13 +105,15 @@ export function changeStrongly(context: Context, o: StrongChange): Promise<Chang
   });
 }
 
-/** Before a consistent read of one item. */
+/** Learns the latest chosen value of an item. Call before a consistent read of it. */
 export const learnItem = (context: Context, table: Replica, key: string): Promise<void> =>
   proposerOf(context, table, endOf(key)).read();
 
 /**
- * An acknowledged write is known to this region or to any other one: there it is accepted still, or learned and
- * marked until it has arrived here. It goes that way alone, so it is looked for in that order.
+ * Lists the items in a range of which the caller may lack the latest value. If the caller has not
+ * accepted an acknowledged write, both other regions have. There the write is either still
+ * accepted, or learned and marked as unsent until it reaches the caller. It moves only from the
+ * first state to the second, so they are scanned in that order.
  */
 export async function answerOpen(
   context: Context,
@@ -117,7 +127,7 @@ export async function answerOpen(
   return { until: marked.until, ends };
 }
 
-/** Afterwards this region has every acknowledged write of these items. */
+/** After this returns, the local replica has every acknowledged write in the range. */
 export async function learnStretch(
   context: Context,
   table: Replica,
@@ -141,6 +151,9 @@ export async function learnStretch(
   }
 }
 
-/** Before a consistent read of the items between two keys. */
+/**
+ * Learns the latest chosen values between two storage keys. Call before a consistent read of that
+ * range.
+ */
 export const learnRange = (context: Context, table: Replica, keys: Stretch): Promise<void> =>
   learnStretch(context, table, { from: endOf(keys.from), until: endOf(keys.until) });
