@@ -1,17 +1,23 @@
 /**
- * The bodies of requests, from their first bytes until they are answered. What must hold: each is bounded,
- * and so are all together; small ones are taken however many large ones there are; whoever sends a large
- * one slowly keeps nobody else out.
+ * Buffers request bodies and accounts for their memory, from the first byte until the response.
+ *
+ * Invariants:
+ * - The size of each body is bounded, and so is their total size.
+ * - Small bodies are accepted however many large ones are in progress.
+ * - A client that sends a large body slowly cannot lock out other clients.
  */
 import type { Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { crowded, serialization, tooLarge } from '../errors.ts';
 
 const bodyBytesMax = 16 << 20;
-/** So much of each is not counted: one read of a connection brings as much. */
+/**
+ * The first bytes of each body, up to this size, are not counted. A single socket read can return
+ * as many.
+ */
 export const smallBytesMax = 64 << 10;
 
-/** One that is not whole yet. */
+/** A body that is being received. */
 class Coming {
   readonly #sinceMs: number;
   #chunks: Buffer[] = [];
@@ -32,13 +38,13 @@ class Coming {
     this.#chunks = [];
   }
 
-  /** In place of its parts, so that it is held once. */
+  /** Returns the complete body. It replaces the chunks, so that the data is in memory only once. */
   whole(): Buffer {
     if (this.#chunks.length !== 1) this.#chunks = [Buffer.concat(this.#chunks)];
     return this.#chunks[0]!;
   }
 
-  /** Of those that have had their time, bytes in a millisecond; undefined: it has just begun. */
+  /** The transfer rate in bytes per millisecond, or undefined during the grace period. */
   rate(nowMs: number, patienceMs: number): number | undefined {
     const tookMs = nowMs - this.#sinceMs;
     return tookMs < patienceMs ? undefined : this.bytes / Math.max(1, tookMs);
@@ -46,18 +52,18 @@ class Coming {
 }
 
 export interface BodiesOptions {
-  /** Of all large ones together. */
+  /** The limit on the total size of large bodies. */
   readonly bytesMax: number;
-  /** Nobody has to make room before. */
+  /** A body is not evicted in favour of another until it is this old. */
   readonly patienceMs: number;
   readonly nowMs: () => number;
 }
 
 export class Bodies {
   readonly #o: BodiesOptions;
-  /** What is counted of each, whole or not. */
+  /** The bytes counted for each large body, complete or not. */
   readonly #counted = new Map<Coming, number>();
-  /** Those of them that are not whole. */
+  /** The large bodies that are still being received. */
   readonly #coming = new Set<Coming>();
   #bytes = 0;
 
@@ -88,7 +94,10 @@ export class Bodies {
     return slowest?.body;
   }
 
-  /** What does not fit any more is kept no longer, or else what came too slowly. */
+  /**
+   * Enforces the total limit by dropping the slowest bodies past their grace period, or otherwise
+   * this body.
+   */
   #makeRoom(body: Coming): void {
     const large = Math.max(0, body.bytes - smallBytesMax);
     if (!body.isKept || large === 0) return;
@@ -106,7 +115,8 @@ export class Bodies {
         failed(tooLarge());
       });
       request.on('end', () => {
-        // Whoever still sends would not hear it.
+        // The rejection waits for the end of the body, because a client that is still sending would
+        // miss it.
         if (!body.isKept) return failed(crowded());
         this.#coming.delete(body);
         done(body.whole());
@@ -115,7 +125,10 @@ export class Bodies {
     });
   }
 
-  /** Gives what `work` makes of the body, which is counted until then. Throws `ApiError`. */
+  /**
+   * Reads the body and passes it to `work`. The body counts against the limit until `work`
+   * finishes. Throws `ApiError`.
+   */
   async take<T>(request: Readable, work: (body: Buffer) => Promise<T>): Promise<T> {
     const body = new Coming(this.#o.nowMs());
     try {

@@ -1,6 +1,7 @@
 /**
- * The HTTP server of the DynamoDB API. Invariant: a request that is too
- * large, too slow or not signed never gets to an operation.
+ * The HTTP server of the DynamoDB API.
+ *
+ * Invariant: a request that is too large, too slow or not signed never reaches an operation.
  */
 import { createServer } from 'node:http';
 import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'node:http';
@@ -39,26 +40,30 @@ import { TableService } from '../tableService.ts';
 import { UnreadAnswers } from './unreadAnswers.ts';
 import type { TableServiceOptions } from '../tableService.ts';
 
-/** What its process is called among those of a region. */
+/** The role name of an endpoint among a region's processes. */
 export const endpointRole = 'endpoint';
 
-/** What one client can take from the others. */
+/** Limits on the resources that one client can take from the others. */
 const usual = {
   connectionsMax: 4_096,
-  /** Of all large requests together. */
+  /** The total size of large request bodies. */
   bodiesBytesMax: 256 << 20,
-  /** Of all large answers that have not left. */
+  /** The total size of large responses that have not been sent yet. */
   answersBytesMax: 256 << 20,
-  /** A large one that takes longer makes room where there is none. */
+  /** A large body that takes longer than this to arrive may be dropped when memory is short. */
   bodyMs: 1_000,
-  /** The same of an answer: whoever asked for many at once needs seconds to read them. */
+  /**
+   * The same grace period for a response. A client with many concurrent requests needs seconds to
+   * read them all.
+   */
   unreadMs: 15_000,
   headersMs: 10_000,
   requestMs: 60_000,
+  /** A connection that makes no progress in sending a response for this long is closed. */
   answerMs: 60_000,
-  /** Clients keep theirs open for less. */
+  /** Longer than clients keep idle connections open. */
   idleMs: 75_000,
-  /** Requests that run have so long when it ends. */
+  /** How long requests in progress may continue during shutdown. */
   drainMs: 2_000,
 };
 
@@ -66,31 +71,30 @@ export interface EndpointOptions {
   readonly host: string;
   /** 0 picks a free port. */
   readonly port: number;
-  /** Of the region; it is closed by whoever made it. */
+  /** The client of the region's storage nodes. The caller must close it. */
   readonly client: Client;
   readonly groups: number;
-  /** See tableService.ts. */
+  /** See `TableServiceOptions` for the options that are passed on to it. */
   readonly ownGroups?: TableServiceOptions['ownGroups'];
   readonly archive?: TableServiceOptions['archive'];
   readonly kinesis?: TableServiceOptions['kinesis'];
   readonly router?: TableServiceOptions['router'];
-  /** See tableService.ts. */
   readonly admission?: TableServiceOptions['admission'];
   readonly report?: TableServiceOptions['report'];
-  /** For global tables; it is closed by whoever made it. */
+  /** The transport to other regions, for global tables. The caller must close it. */
   readonly regions?: HttpRegions | undefined;
   readonly acceptsSse?: TableServiceOptions['acceptsSse'];
   readonly testMode?: TableServiceOptions['testMode'];
-  /** Of the wall clock. */
+  /** Reads the wall clock. */
   readonly nowMs: () => number;
   readonly regionMs?: TableServiceOptions['regionMs'];
-  /** Secrets by the ids of their keys; undefined: whoever comes is served. */
+  /** Secret keys by access key id. If undefined, requests are not authenticated. */
   readonly secrets?: Secrets;
   /** Called with the error of each request that fails authentication. */
   readonly authFailed?: ((error: unknown) => void) | undefined;
-  /** Those of `client`: /health tells what is to be done about them. */
+  /** The keys that `client` uses. /health reports when they need attention. */
   readonly regionKeys?: KeyRing | undefined;
-  /** With it HTTPS is spoken; looked at for each connection. */
+  /** If set, the endpoint serves HTTPS. It is reread for each connection. */
   readonly certificate?: { readonly current: SecureContextOptions };
   readonly warn: TableServiceOptions['warn'];
   readonly limits?: Partial<typeof usual>;
@@ -100,10 +104,10 @@ export interface Endpoint {
   close(): Promise<void>;
 }
 
-/** So often it looks whether they have ended. */
+/** How often shutdown checks whether the requests in progress have finished. */
 const drainedMs = 10;
 
-/** DynamoDB answers the first two; the third is what other triad processes call it. */
+/** DynamoDB serves the first two paths. The third is the one that other triad processes serve. */
 const probePaths = ['/', '/ping', '/ready'];
 
 const types = ['application/x-amz-json-1.0', 'application/json'];
@@ -205,7 +209,10 @@ class RequestHandler {
     }
   }
 
-  /** Begins no more requests, and lets those end that run: a transaction that is cut off keeps its items locked for seconds. */
+  /**
+   * Stops accepting requests and waits for those in progress, because an interrupted transaction
+   * keeps its items locked for seconds.
+   */
   async drain(withinMs: number): Promise<void> {
     this.#isEnding = true;
     const untilMs = realClock.nowMs() + withinMs;
@@ -221,7 +228,7 @@ class RequestHandler {
       return this.#answer({ headers, path, body });
     });
     answered.catch((thrown: unknown) => {
-      // Any other error is that of a client who has hung up.
+      // Any other error means that the client disconnected.
       if (!isRead && thrown instanceof ApiError) this.#turnedAway(headers, thrown);
     });
     return answered;
@@ -250,7 +257,7 @@ class RequestHandler {
   }
 
   #send(response: ServerResponse, status: number, json: Json): void {
-    // Behind an earlier answer a response has no socket yet.
+    // A pipelined response has no socket until the earlier ones finish, so use the request's.
     const left = this.unread.hold(response.req.socket, sendJson(response, status, json));
     if (left !== undefined) response.once('finish', left);
   }
@@ -293,7 +300,7 @@ class RequestHandler {
         count('ok');
       },
       (thrown: unknown) => {
-        // Whoever hung up is told nothing.
+        // A client that has disconnected gets no response.
         if (request.destroyed && !request.complete && response.destroyed) return;
         const error = apiErrorOf(thrown, this.#o.warn);
         this.#sendError(response, error);
@@ -305,12 +312,12 @@ class RequestHandler {
 
 function serverFor({ certificate, limits }: EndpointOptions, take: RequestListener): Server {
   const { headersMs } = { ...usual, ...limits };
-  // Node looks for slow ones so often.
+  // How often Node checks connections for timeouts.
   const looking = { connectionsCheckingInterval: Math.ceil(headersMs / 2) };
   if (certificate === undefined) return createServer(looking, take);
   let secure = certificate.current;
   const server = createSecureServer({ ...secure, ...looking, handshakeTimeout: headersMs }, take);
-  // Before the server itself is told, which begins the handshake.
+  // Runs before the server's own listener, which starts the TLS handshake.
   server.prependListener('connection', () => {
     const { current } = certificate;
     if (current !== secure) server.setSecureContext((secure = current));
@@ -318,7 +325,7 @@ function serverFor({ certificate, limits }: EndpointOptions, take: RequestListen
   return server;
 }
 
-/** Rejects where the port is taken. */
+/** Rejects if the port is in use. */
 export async function startEndpoint(
   o: EndpointOptions,
 ): Promise<Endpoint & { readonly port: number }> {

@@ -1,11 +1,15 @@
-/** Answers as the service writes them. What must hold: each has the checksum that clients compare. */
+/**
+ * Writes HTTP responses in the same format as DynamoDB.
+ *
+ * Invariant: every API response carries the CRC32 checksum that clients verify.
+ */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { crc32 } from 'node:zlib';
 import { randomName } from '../../world/random.ts';
 import { emptyResponse } from '../errors.ts';
 
 const jsonType = 'application/x-amz-json-1.0';
-/** The service's own have 52 letters and digits, and this end. */
+/** DynamoDB's request ids have 52 letters and digits, and end with this suffix. */
 const idEnd = 'VV4KQNSO5AEMVJF66Q9A';
 
 const textOf = (json: object): string => (json === emptyResponse ? '' : JSON.stringify(json));
@@ -36,11 +40,11 @@ function send(
   return body.length;
 }
 
-/** Gives the bytes of its body. */
+/** Returns the size of the body in bytes. */
 export const sendJson = (response: ServerResponse, status: number, json: object): number =>
   send(response, status, { text: textOf(json), type: jsonType });
 
-/** To what is no request of a client. */
+/** Responds to a request that is not a DynamoDB API call. */
 export const sendUnknown = (response: ServerResponse): void =>
   void send(response, 404, { text: '<UnknownOperationException/>\n' });
 
@@ -50,7 +54,7 @@ export const sendHealthy = (response: ServerResponse, host: string): void =>
 export const sendMetrics = (response: ServerResponse, text: string): void =>
   void send(response, 200, { text, type: 'text/plain; version=0.0.4' });
 
-/** Browsers ask first whether they may ask; nobody is kept out for the page that he asks from. */
+/** Responds to a CORS preflight request. Every origin is allowed. */
 export function sendAllowed(request: IncomingMessage, response: ServerResponse): void {
   const { headers } = request;
   response.writeHead(200, {
@@ -73,7 +77,9 @@ const exposed = [
   'Date',
 ].join(',');
 
-/** To be called before the answer to a page's script. */
+/**
+ * Adds CORS headers if the request came from a browser script. Call before sending the response.
+ */
 export function exposeTo(request: IncomingMessage, response: ServerResponse): void {
   if (request.headers.origin === undefined) return;
   response.setHeader('access-control-allow-origin', '*');

@@ -1,6 +1,9 @@
 /**
- * Whether a request was signed by somebody who has a key. What must hold: what was signed is what came,
- * its body included; how long a comparison takes tells nothing of the right signature.
+ * Verifies the AWS Signature Version 4 of a request.
+ *
+ * Invariants:
+ * - The signature must cover the request as it was received, including its body.
+ * - Signatures are compared in constant time, so timing reveals nothing about the correct one.
  */
 import { createHmac, hash, timingSafeEqual } from 'node:crypto';
 import type { Rights } from '../policy/authorization.ts';
@@ -28,7 +31,10 @@ export type Signer = Pick<Caller, 'keyId' | 'rights'>;
 const algorithm = 'AWS4-HMAC-SHA256';
 const terminator = 'aws4_request';
 const skewMs = 5 * 60_000;
-/** Without them a request could be made another one. */
+/**
+ * Unless these headers are signed, an attacker could redirect the request to another host or
+ * operation.
+ */
 const signedAlways = ['host', 'x-amz-target'];
 
 interface Authorization {
@@ -36,7 +42,7 @@ interface Authorization {
   readonly region: string;
   readonly service: string;
   readonly headers: readonly string[];
-  /** The same, as they were written. */
+  /** The signed header names exactly as the client wrote them. */
   readonly listed: string;
   readonly signature: string;
 }
@@ -44,7 +50,7 @@ interface Authorization {
 const fieldNames = ['Credential', 'SignedHeaders', 'Signature'];
 const parts = fieldNames.map((name) => new RegExp(`(?:^|[ ,])${name}=([^, ]+)`));
 
-/** All that is missing is told at once. */
+/** Parses an Authorization header. All missing parts are reported in one error. */
 function authorizationOf(header: string, hasDate: boolean): Authorization {
   const [keyId, headers, signature] = parts.map((part) => part.exec(header)?.[1]);
   const missing = [
@@ -72,10 +78,10 @@ function authorizationOf(header: string, hasDate: boolean): Authorization {
 }
 
 interface Authentication {
-  /** In the format of the Authorization header. */
+  /** The credential, signed headers and signature, in the format of the Authorization header. */
   readonly authorization: string;
   readonly date: string | undefined;
-  /** Only presigned URLs have one. */
+  /** The validity period, which only presigned URLs have. */
   readonly lifetimeMs?: number;
 }
 
@@ -87,7 +93,7 @@ function dateIn({ date, 'x-amz-date': amzDate }: SignedRequest['headers']): stri
   return Number.isNaN(ms) ? (amzDate ?? date)?.toString() : shownTime(ms);
 }
 
-/** From the headers, or else from the query of a presigned URL. */
+/** Reads the authentication data from the headers, or else from the query of a presigned URL. */
 function authenticationOf({ path, headers }: RequestHead): Authentication {
   const { authorization } = headers;
   if (authorization !== undefined || !path.includes('?'))
@@ -104,7 +110,10 @@ function authenticationOf({ path, headers }: RequestHead): Authentication {
 
 const regionPattern = /Credential=[^/]{0,256}\/\d{8}\/([a-z0-9-]{1,64})\//;
 
-/** The signature is not verified. Undefined if the request names no region that is valid in an ARN. */
+/**
+ * Returns the region in the request's credential, without verifying the signature. Undefined if the
+ * request names no region that is valid in an ARN.
+ */
 export const regionSignedFor = (request: RequestHead): string | undefined =>
   regionPattern.exec(authenticationOf(request).authorization)?.[1];
 
@@ -130,12 +139,12 @@ function checkDate(text: string, dateMs: number, nowMs: number): void {
   );
 }
 
-/** By the ids of their keys; they may change at any time. */
+/** Looks up secret keys by access key id. The keys may change at any time. */
 export interface Secrets {
   get(keyId: string): string | undefined;
-  /** Undefined: it may do all. */
+  /** Returns undefined if the key is unrestricted. */
   rightsOf?(keyId: string): Rights | undefined;
-  /** Nobody can tell now who has a key. */
+  /** True while the keys are unavailable, so that no request can be authenticated. */
   readonly isBlind?: boolean;
 }
 
@@ -143,25 +152,25 @@ const isSpaced = /^\s|\s\s|\t|\s$/;
 const trimmed = (value: string): string =>
   isSpaced.test(value) ? value.trim().replace(/\s+/g, ' ') : value;
 
-/** What the signature is of, beside its date and scope. */
+/** Builds the canonical request, which is signed together with the date and the scope. */
 function canonicalOf({ path, headers }: SignedRequest, by: Authorization, body: string): string {
   let lines = `POST\n${canonicalTarget(path)}\n`;
   for (const name of by.headers) lines += `${name}:${trimmed(String(headers[name] ?? ''))}\n`;
   return `${lines}\n${by.listed}\n${body}`;
 }
 
-/** What all requests have in common that a client signs in one second. */
+/** The values shared by all requests that one client signs within the same second. */
 interface Signing {
   readonly date: string;
   readonly dateMs: number;
   readonly secret: string;
   readonly signedBy: Authorization;
   readonly key: Buffer;
-  /** What is signed, but for the request's hash. */
+  /** The string to sign, up to the hash of the canonical request. */
   readonly beginning: string;
 }
 
-/** Of keys, of which one client needs one a day, and of signings. */
+/** The size limit of each cache. A client needs one signing key a day. */
 const keptMax = 1_000;
 const dayLength = 'YYYYMMDD'.length;
 const signatureMark = 'Signature=';
@@ -183,9 +192,12 @@ function deriveSigningKey(secret: string, scope: string): Buffer {
 
 export class Signatures {
   readonly #secrets: Secrets;
-  /** By what they are made of: a secret and a scope. */
+  /** A cache of signing keys, by scope and secret. */
   readonly #signingKeys = new Map<string, Buffer>();
-  /** Of requests that were right, by all that stands before the signature that their header ends with. */
+  /**
+   * A cache filled by verified requests, keyed by the Authorization header without its final
+   * signature.
+   */
   readonly #signings = new Map<string, Signing>();
 
   constructor(secrets: Secrets) {
@@ -208,7 +220,7 @@ export class Signatures {
     return { date, dateMs, secret, signedBy, key, beginning: `${algorithm}\n${date}\n${scope}\n` };
   }
 
-  /** Gives whose key it is, and what that may do. Throws `ApiError`. */
+  /** Verifies the signature, and returns the signer's key id and permissions. Throws `ApiError`. */
   check(request: SignedRequest): Signer {
     const { authorization, date: given, lifetimeMs = Infinity } = authenticationOf(request);
     if (!authorization.startsWith(algorithm)) throw missingToken();
@@ -224,7 +236,8 @@ export class Signatures {
     const isCurrent = request.nowMs - signing.dateMs <= lifetimeMs;
     if (!isCurrent)
       throw wrongSignature(`Signature expired: X-Amz-Expires has passed since ${date}`);
-    // Only where the header tells of a signature once is that surely the one at its end.
+    // Cache only if the header has exactly one signature field, at its end. Otherwise the last
+    // characters might not be the signature.
     if (!isSame && before.endsWith(signatureMark) && before.split(signatureMark).length === 2)
       keep(this.#signings, before, signing);
     return { keyId, rights: this.#secrets.rightsOf?.(keyId) };

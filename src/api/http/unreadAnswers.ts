@@ -1,20 +1,30 @@
 /**
- * Answers that are written and have not left, since their clients do not read. What must hold: none stays
- * for ever; large ones are bounded together; a small one costs neither a timer nor a record.
+ * Tracks responses that are still in a socket's write buffer because the client is not reading.
+ *
+ * Invariants:
+ * - No response stays buffered forever.
+ * - The total size of large responses is bounded.
+ * - A small response needs neither a timer nor a record.
  */
 import type { Socket } from 'node:net';
 import type { Clock, Timer } from '../../world/clock.ts';
 
-/** The system takes so much at once, whether or not anybody reads. */
+/** The kernel accepts this much immediately, whether or not the client reads. */
 const smallBytesMax = 64 << 10;
 
 export interface UnreadAnswersOptions {
   readonly clock: Clock;
-  /** An answer has so long to leave, and twice that at most. */
+  /**
+   * A socket that sends none of its buffered data for this long is closed, after at most twice this
+   * time.
+   */
   readonly answerMs: number;
-  /** Of all large ones together. */
+  /** The limit on the total size of large responses. */
   readonly bytesMax: number;
-  /** Nobody has to make room before: more than `bytesMax` is only what was answered in so long. */
+  /**
+   * A response is not evicted until it is this old, so only responses younger than this can take
+   * the total above `bytesMax`.
+   */
   readonly patienceMs: number;
 }
 
@@ -26,9 +36,11 @@ interface Large {
 
 export class UnreadAnswers {
   readonly #o: UnreadAnswersOptions;
-  /** How much had left each at the last look; undefined: nothing waited then. */
+  /**
+   * The bytes that each socket had sent at the last check, or undefined if its buffer was empty.
+   */
   readonly #sockets = new Map<Socket, number | undefined>();
-  /** The eldest first. */
+  /** Oldest first. */
   readonly #large = new Set<Large>();
   #bytes = 0;
   #looks: Timer | undefined;
@@ -49,7 +61,10 @@ export class UnreadAnswers {
     });
   }
 
-  /** Gives what is to be called when the answer has left; undefined: it is not counted. */
+  /**
+   * Tracks a response. Returns the callback to call once it has been sent, or undefined if it needs
+   * no tracking.
+   */
   hold(socket: Socket, bytes: number): (() => void) | undefined {
     if (bytes <= smallBytesMax || socket.destroyed) return undefined;
     const answer: Large = { socket, bytes, sinceMs: this.#o.clock.nowMs() };
