@@ -1,11 +1,17 @@
 /**
- * The groups that have left the feeders of an endpoint without an answer. What must hold: nobody waits for
- * such a group again, but its own feeder, who finds out when it is back.
+ * Tracks the groups that have failed to respond to an endpoint's index feeders, the loops that
+ * propagate writes to global indexes.
+ *
+ * Invariant: only an unavailable group's own feeder waits for it, and so detects its recovery. All
+ * other calls to it fail immediately.
  */
 import { GroupGone, isUnanswered, Unavailable } from '../../services/requests/requestErrors.ts';
 import type { ItemClient } from '../../services/requests/itemClient.ts';
 
-/** Of one group: once it is over, what was passed over for it is worth another look. */
+/**
+ * An outage of one group. Once it is over, the index updates that were skipped because of it should
+ * be retried.
+ */
 export interface Absence {
   isOver: boolean;
 }
@@ -26,7 +32,7 @@ export class AwayGroups {
     return this.#groups.has(group);
   }
 
-  /** Undefined: the group of the key is there. */
+  /** Returns undefined if the key's group is available. */
   absenceAt(key: string): Absence | undefined {
     return this.#groups.get(this.#items.groupOf(key));
   }
@@ -37,14 +43,17 @@ export class AwayGroups {
     this.#groups.delete(group);
   }
 
-  /** Throws `Unavailable` at once where the group of the key is away. */
+  /**
+   * Runs a call to the key's group, and records an outage if it gets no response. Throws
+   * `Unavailable` immediately if the group is already known to be unavailable.
+   */
   async ask<T>(key: string, call: () => Promise<T>): Promise<T> {
     if (this.absenceAt(key))
       throw new Unavailable(`group ${this.#items.groupOf(key)} is unavailable`);
     try {
       return await call();
     } catch (error) {
-      // One that is gone has no feeder any more.
+      // A deleted group has no feeder that would ever end its outage.
       if (isUnanswered(error) && !(error instanceof GroupGone))
         this.#groups.set(this.#items.groupOf(key), this.absenceAt(key) ?? { isOver: false });
       throw error;

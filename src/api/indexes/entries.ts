@@ -1,4 +1,7 @@
-/** The keys of index entries and marks, and the description of an item's indexes that a leader gets. */
+/**
+ * Builds the keys of index entries, and the description of an item's indexes that is sent to the
+ * leader with each write.
+ */
 import {
   definedOf,
   ended,
@@ -21,7 +24,7 @@ import {
 } from '../../services/requests/keyLayout.ts';
 import type { Index, Table } from '../table/table.ts';
 
-/** In each group, those of its own items. */
+/** The key range in which each group stores the marks (pending index updates) of its own items. */
 export const marksRange = { from: marks, until: `${marks}\u007f` };
 
 const endOf = (key: string): string => key.slice(itemMark.length + tableIdLength);
@@ -33,7 +36,10 @@ const onlyKeys = ({ partition, sort, more }: Keys): Keys => ({
   ...(more && { more }),
 });
 
-/** The key of an item's entry; undefined: it has none. `key`: the item's own. */
+/**
+ * Returns the key of an item's index entry, or undefined if the item is not in the index. `key` is
+ * the item's own key.
+ */
 export function entryKey(
   index: Keys & Pick<Index, 'id'>,
   item: Attributes,
@@ -49,7 +55,7 @@ export function entryKey(
 
 const namesOf = (keys: Keys): readonly string[] => keysOf(keys).map(({ name }) => name);
 
-/** The attributes that an index has of each item; undefined: all. */
+/** The names of the attributes that an index projects, or undefined if it projects all. */
 export function heldNames(table: Table, index: Index): readonly string[] | undefined {
   if (index.projection === 'ALL') return undefined;
   const { included = [], vector } = index;
@@ -71,18 +77,21 @@ function globalOf(table: Table, index: Index): GlobalIndex {
   };
 }
 
-/** Those that writes are to follow: all but the ones that are on their way out. */
+/** The global indexes that writes must update: all except those being deleted. */
 export const writtenIndexes = ({ global = [] }: Table): readonly Index[] =>
   global.filter(({ work }) => work?.phase !== 'gone');
 
-/** What stands for an item that was there before an index: as a write would have left it. */
+/**
+ * Builds the mark that a write of the item would have left. Used to backfill items that predate the
+ * index.
+ */
 export function foundMark(table: Table, index: Index, item: Attributes, key: string): Mark {
   const keys = new Map([...item].filter(([name]) => namesOf(index).includes(name)));
   const global = [globalOf(table, index)];
   return { mark: '', key, global, items: [storedText(keys)], atMs: 0 };
 }
 
-/** `key`: the item's. */
+/** `key` is the key of the item. */
 export function indexesOf(table: Table, key: string, atMs: number): Indexing {
   const { local = [] } = table;
   const partition = partitionOfKey(key);

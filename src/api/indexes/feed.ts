@@ -1,13 +1,18 @@
 /**
- * Brings the entries of global secondary indexes up to date with the items of their tables. Spec:
- * specs/indexes/IndexFeed.tla. What must hold: a mark goes only once all that it asks for was written;
- * of two feeders that are at one place of an index, one writes there, and the other begins again. Groups that
- * split from one another are one source: a mark may stand in one, and its item in another by now. Marks
- * that wait for a group that is away keep no others waiting.
+ * Propagates writes from tables to their global secondary indexes. Each write leaves a mark, a
+ * record of the index entries that may have to change. A feeder is the loop that processes the
+ * marks of one group. Spec: specs/indexes/IndexFeed.tla.
  *
  * A delayed update could resurrect a deleted entry, so each index group keeps a version per source
- * group. The endpoint reads that version before the items, and its write fails if the version has
+ * group. The feeder reads that version before the items, and its write fails if the version has
  * changed.
+ *
+ * Invariants:
+ * - A mark is removed only after all of its index updates have been written.
+ * - If two feeders read the same version, one of them writes and the other starts again.
+ * - Groups that split from the same root count as one source, because a mark may be in one of them
+ *   while its item has moved to another.
+ * - Marks that wait for an unavailable group do not block other marks.
  */
 import { severalText } from '../../item/change.ts';
 import type { Several } from '../../item/change.ts';
@@ -28,16 +33,20 @@ import type { Absence } from './awayGroups.ts';
 import { entryKey, marksRange } from './entries.ts';
 
 const marksAtOnce = 50;
-/** One write of an index ends with the entry with which it gets so long. */
+/** A write to an index ends with the entry that brings it to this length. */
 const writeLengthMax = 1 << 18;
-/** Marks that were left by other endpoints are looked for so often. */
+/** How often to poll for marks left by writes through other endpoints. */
 const restMs = 1_000;
-/** No table has this id. */
+/**
+ * The pseudo table id under which shared groups store index versions. No real table has this id.
+ */
 const places = 'places'.padEnd(tableIdLength, '-');
 
 type Write = Several['also'][number];
 
-/** What the entries that marks of one item name have to be now. */
+/**
+ * Returns the writes that make the index entries named by one item's marks match the stored item.
+ */
 function writesOf(marks: readonly Mark[], stored: string | null): readonly Write[] {
   const item = stored === null ? undefined : readStored(stored);
   const values = new Map<string, string | null>();
@@ -79,11 +88,11 @@ function inParts(writes: readonly Write[]): readonly (readonly Write[])[] {
 
 type Items = Pick<ItemClient, 'groupOf' | 'rootOf' | 'get' | 'change' | 'range' | 'placeWith'>;
 
-/** How far a feeder has gone past marks that wait for groups that are away. */
+/** How far a feeder has skipped past marks that wait for unavailable groups. */
 interface Passed {
-  /** The last mark that it has looked at. */
+  /** The key of the last mark that the feeder has examined. */
   readonly mark: string;
-  /** What the marks up to there wait for. */
+  /** The outages that the skipped marks are waiting for. */
   readonly absences: ReadonlySet<Absence>;
 }
 
@@ -94,17 +103,23 @@ export class Feed {
   readonly #clock: Clock;
   readonly #newName: () => string;
   readonly #away: AwayGroups;
-  /** By group: marks gather as long as another one is away, and are not read again and again. */
+  /**
+   * By group. Marks accumulate during an outage, and this cursor avoids rereading them on every
+   * step.
+   */
   readonly #passed = new Map<number, Passed>();
   readonly #places = new Map<string, string>();
-  /** By group, when the oldest write was made that has a mark. */
+  /** The time of the oldest write that still has a mark, by group. */
   readonly #oldest = new Map<number, number>();
   readonly #resting = new Map<number, () => void>();
   readonly #woken = new Set<number>();
-  /** By source: of two that feed from it at once one would begin again. */
+  /**
+   * Serializes the writes from each source, because one of two concurrent writes would have to
+   * start again.
+   */
   readonly #turns = new Map<number, Promise<unknown>>();
 
-  /** `newName` returns a text that no feeder has written before. */
+  /** `newName` must return a version string that no feeder has written before. */
   constructor(items: Items, clock: Clock, newName: () => string) {
     this.#newName = newName;
     this.#items = items;
@@ -112,12 +127,12 @@ export class Feed {
     this.#away = new AwayGroups(items);
   }
 
-  /** How far indexes are behind their tables. */
+  /** How far the indexes lag behind their tables. */
   lagMs(nowMs: number): number {
     return [...this.#oldest.values()].reduce((most, atMs) => Math.max(most, nowMs - atMs), 0);
   }
 
-  /** An item was written that has entries in global indexes. */
+  /** Call after writing an item that has entries in global indexes. */
   wake(key: string): void {
     const group = this.#items.groupOf(key);
     this.#woken.add(group);
@@ -138,7 +153,7 @@ export class Feed {
     }
   }
 
-  /** Feeds from the items of a group until it is aborted. */
+  /** Runs the feeder of a group until the signal aborts. */
   async run(group: number, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       this.#woken.delete(group);
@@ -146,7 +161,7 @@ export class Feed {
       try {
         isMore = await this.step(group);
       } catch (error) {
-        // The marks are there still.
+        // The marks remain, so the next step retries them.
         if (!isUnanswered(error)) throw error;
       }
       if (!isMore && !this.#woken.has(group) && !signal.aborted) await this.#rest(group, signal);
@@ -170,10 +185,12 @@ export class Feed {
     });
   }
 
-  /** Deals with the oldest marks of a group that it has not passed; false: there are none. */
+  /**
+   * Processes the group's oldest marks that have not been skipped. Returns false if there are none.
+   */
   async step(group: number): Promise<boolean> {
     if (this.#away.has(group)) {
-      // By a write: one that answers reads alone would hold all others up again.
+      // Probe with a write. A group that serves only reads would block the other feeders again.
       await this.#clear(group, []);
       this.#away.delete(group);
     }
@@ -197,7 +214,7 @@ export class Feed {
     const from = passed === undefined ? marksRange.from : `${passed.mark}\0`;
     const range = { ...marksRange, from, group, isEventual: false, itemsMax: marksAtOnce };
     const marks = (await this.#items.range(range)).items.map((text) => JSON.parse(text) as Mark);
-    // The oldest one is among those that were passed.
+    // The oldest mark is among those that were skipped, so the lag is unchanged.
     if (passed !== undefined) return marks;
     if (marks.length === 0) this.#oldest.delete(group);
     else this.#oldest.set(group, marks[0]!.atMs);
@@ -205,8 +222,8 @@ export class Feed {
   }
 
   /**
-   * A mark for those of its indexes that need no group that is away; the mark itself where none does. Adds to
-   * `absences` what the others wait for.
+   * Restricts a mark to the indexes whose groups are available, and returns the mark itself if all
+   * are. Adds the outages that block the other indexes to `absences`.
    */
   #partThere(mark: Mark, absences: Set<Absence>): Mark {
     if (this.#away.isEmpty) return mark;
@@ -225,14 +242,17 @@ export class Feed {
     await this.#items.change(this.#place(group, 'marks'), severalText({ value: null, also }));
   }
 
-  /** Does for items what it does for marks: for those that no write has left one for. */
+  /** Backfills index entries from synthetic marks, for items that no write has marked. */
   async fill(marks: readonly Mark[]): Promise<void> {
     const items = this.#items;
     const sources = grouped(marks, ({ key }) => items.rootOf(items.groupOf(key)));
     for (const [source, own] of sources) while (!(await this.#follow(source, own)));
   }
 
-  /** False: another feeder was there, and the marks are to be looked at again. */
+  /**
+   * Writes the index updates of the marks. Returns false if another feeder or a split interfered,
+   * in which case the caller must retry.
+   */
   #follow(from: number, marks: readonly Mark[]): Promise<boolean> {
     const before = this.#turns.get(from) ?? Promise.resolve();
     const turn = before.then(() => this.#write(from, marks));
@@ -248,7 +268,7 @@ export class Feed {
     for (const { key, global } of marks) for (const { id } of global) items.placeWith(id, key);
     const touched = marks.flatMap((mark) => writesOf([mark], null));
     const groups = [...new Set(touched.map(({ key }) => items.groupOf(key)))];
-    // Before any item is read, or what is newer could be overwritten.
+    // The versions must be read before the items, or a newer entry could be overwritten.
     const stands = await Promise.all(
       groups.map((group) => this.#read(this.#place(group, `from ${from}`))),
     );
@@ -257,7 +277,8 @@ export class Feed {
       [...byItem].map(async ([key, own]) => writesOf(own, await this.#read(key))),
     );
     const byGroup = grouped(writes.flat(), ({ key }) => items.groupOf(key));
-    // One has split since: there nothing was read before the items were.
+    // An index group has split meanwhile, and the new group's version was not read before the
+    // items.
     if ([...byGroup.keys()].some((group) => !groups.includes(group))) return false;
     const done = await Promise.all(
       groups.map((group, i) =>
@@ -283,7 +304,7 @@ export class Feed {
     return true;
   }
 
-  /** A key in one group that tells how far it has followed another. */
+  /** Returns a key that belongs to `group`, for bookkeeping such as its version for one source. */
   #place(group: number, name: string): string {
     const called = `${group} ${name}`;
     if (group > placedAfter) return keyInGroup(group, name);

@@ -1,19 +1,20 @@
 /**
- * Decides which of the tables' own groups this endpoint feeds indexes from. The groups of every table
- * with global indexes are fed as long as it exists, also while the tables cannot be listed. A write
- * starts its group's feeder at once; listing finds the updates that other endpoints left.
+ * Starts and stops this endpoint's index feeders, the loops that propagate one group's writes to
+ * global indexes. Every dedicated group of a table with global indexes has a feeder for as long as
+ * the table exists, even while the tables cannot be listed. A write starts its group's feeder
+ * immediately, and periodic listing finds the updates that other endpoints left.
  */
 import { placedAfter } from '../../services/requests/keyLayout.ts';
 import { sleep } from '../../world/clock.ts';
 import type { Context } from '../context.ts';
 
 const listMs = 1_000;
-/** The listing under way and the next one, which may be cached, can both predate a new table. */
+/** The listing in progress and the next one, which may be cached, can both predate a new table. */
 const outdatedListings = 2;
 
 interface Feeder {
   readonly stop: AbortController;
-  /** How many more listings may lack its group without stopping it. */
+  /** How many more listings may omit the feeder's group before the feeder is stopped. */
   grace: number;
 }
 
@@ -45,7 +46,7 @@ export async function runIndexPropagation(context: Context, signal: AbortSignal)
     for (const group of groups) start(group, 0);
   };
   feed.onWrite = (group) => {
-    // The groups of the config have permanent feeders.
+    // The shared groups of the config have permanent feeders.
     if (group > placedAfter) start(group, outdatedListings);
   };
   signal.addEventListener('abort', () => feeders.forEach(({ stop }) => stop.abort()));

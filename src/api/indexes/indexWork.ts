@@ -1,10 +1,14 @@
 /**
- * Global indexes that come to a table that is there already, or go. Spec: specs/indexes/IndexBackfill.tla.
- * What must hold: nothing is filled in before all groups leave marks for the index; no entry is deleted
- * before all refuse new ones. Any endpoint can go on where another one has stopped.
+ * Builds and deletes the global indexes of an existing table. Spec:
+ * specs/indexes/IndexBackfill.tla.
  *
- * Backfill handles thousands of items per second and checkpoints every second; another endpoint
- * resumes after five silent seconds.
+ * Invariants:
+ * - The backfill starts only after every group records index updates (marks) for new writes.
+ * - Entries are deleted only after every group rejects new ones.
+ * - Any endpoint can resume where another stopped.
+ *
+ * A backfill handles thousands of items per second and checkpoints every second. Another endpoint
+ * takes over after five seconds without a checkpoint.
  */
 import type { Context } from '../context.ts';
 import { deletePage, gone, raiseFence } from '../jobs/fence.ts';
@@ -15,11 +19,11 @@ import type { Index, IndexWork, Table } from '../table/table.ts';
 import { forEachTable } from '../jobs/tableRounds.ts';
 
 const restMs = 2;
-/** An endpoint says so often how far it is. */
+/** How often an endpoint checkpoints its progress. */
 const toldMs = 1_000;
-/** One that has said nothing for so long is taken for gone. */
+/** An endpoint that has not checkpointed for this long is presumed to have failed. */
 const silentMs = 5_000;
-/** The tables are looked at so often. */
+/** How often the tables are checked for abandoned work. */
 const tablesMs = 1_000;
 
 interface Job {
@@ -43,7 +47,10 @@ function jobOf(context: Context, table: Table | undefined, signal: AbortSignal):
   return { context, table, index, work: index.work, signal };
 }
 
-/** What becomes of the index, if it is in the same phase still; undefined: it is no more. */
+/**
+ * Updates the index in the table's record, or removes it if `become` returns undefined. Does
+ * nothing and returns false if the index has left the job's phase.
+ */
 async function change(
   { context, table, index, work }: Job,
   become: (index: Index) => Index | undefined,
@@ -62,7 +69,10 @@ async function change(
   return isSame;
 }
 
-/** False: somebody else has changed what is to be done. */
+/**
+ * Processes every page from the last checkpoint on. Returns false if the job was aborted or the
+ * index has changed phase.
+ */
 async function goThrough(
   job: Job,
   index: Index | undefined,
@@ -99,7 +109,7 @@ async function fill(job: Job): Promise<void> {
   if (isFilled) await change(job, ({ work: _, ...filled }) => filled);
 }
 
-/** The entries of an index leave. */
+/** Deletes the entries of an index, and then the index itself. */
 async function empty(job: Job): Promise<void> {
   const { context, index } = job;
   await raiseFence(context.items, index.id, gone);
@@ -109,7 +119,7 @@ async function empty(job: Job): Promise<void> {
 
 const steps = { made: make, filling: fill, gone: empty };
 
-/** Until no index of the table has anything to be done to it. */
+/** Runs until no index of the table is being built or deleted. */
 export async function workOnIndexes(
   context: Context,
   name: string,

@@ -1,4 +1,7 @@
-/** What a leader must write with an item: index entries, stream records and replication data. */
+/**
+ * Describes the data that a leader must write with an item: index entries, stream records and
+ * replication data.
+ */
 import type { Change } from '../../item/change.ts';
 import { bytesWithEntries, checkIndexedItem, checkIndexedUpdate } from '../../item/indexChecks.ts';
 import type { Indexing } from '../../item/indexes.ts';
@@ -12,7 +15,10 @@ import { indexesOf, writtenIndexes } from './entries.ts';
 
 export { entryKey, heldNames, marksRange, writtenIndexes } from './entries.ts';
 
-/** Undefined: the table has no indexes, no stream and no replicas. `key`: the item's. */
+/**
+ * Returns undefined if the table has no indexes, stream, Kinesis destination or replicas. `key` is
+ * the key of the item.
+ */
 export function indexingOf(
   table: Table,
   key: string,
@@ -31,7 +37,8 @@ export function indexingOf(
   )
     return undefined;
   return {
-    // First: nodes tell by the beginning of a change what it needs.
+    // These fields must come first: nodes detect the features that a change needs from the start of
+    // its JSON.
     replicas: replicas && { ...replicas, isExpiry },
     destination: destination && { ...destination, isExpiry },
     stream: stream && { ...stream, isExpiry },
@@ -39,7 +46,10 @@ export function indexingOf(
   };
 }
 
-/** Throws where the indexes cannot have what a change brings, whatever its condition. */
+/**
+ * Attaches `indexing` to a change. Throws if the change's values are invalid for the indexes,
+ * whether or not its condition holds.
+ */
 export function indexed(change: Change, indexing: Indexing | undefined): Change {
   if (indexing === undefined) return change;
   if (change.kind === 'update') checkIndexedUpdate(indexing, change.update, change.values);

@@ -1,7 +1,8 @@
 /**
- * All items of a table, or entries of an index, in the order in which they stand, group by group where these
- * are the config's: for work that goes on beside requests. What must hold: it can be gone on with from any
- * page, whoever has which items by then.
+ * Iterates in key order over all items of a table or all entries of an index, for background work.
+ * A table in the shared groups of the config is read one group at a time.
+ *
+ * Invariant: iteration can resume from any page, even if items have since moved to other groups.
  */
 import { readStored } from '../../item/storedText.ts';
 import type { Attributes } from '../../item/value.ts';
@@ -15,9 +16,9 @@ import type { Index, Table } from '../table/table.ts';
 const itemsAtOnce = 100;
 
 export interface Place {
-  /** That of the last item before. */
+  /** The group of the last item read. */
   readonly group: number;
-  /** The key of the last item before; '': none. */
+  /** The key of the last item read, or '' at the start. */
   readonly after: string;
 }
 
@@ -26,7 +27,10 @@ export interface ItemPage extends Place {
   readonly keys: readonly string[];
 }
 
-/** One of the config's groups, or else some places, whoever has them. */
+/**
+ * Either one shared group of the config, or a range of key hashes regardless of which groups own
+ * it.
+ */
 export interface Partition {
   readonly group?: number;
   readonly from: string;
@@ -35,7 +39,10 @@ export interface Partition {
 
 const allPlaces: Partition = { from: '', until: '\u007f' };
 
-/** Those of a table as far as they are known: together they have all of its items, whatever splits. */
+/**
+ * Returns the table's partitions as currently known. They cover all of its items even if groups
+ * split later.
+ */
 export function partitionsOf(items: Context['items'], id: string): readonly Partition[] {
   if (!items.isPlaced(id)) return items.groupsOf(id).map((group) => ({ ...allPlaces, group }));
   const bounds = [allPlaces.from, ...items.boundsOf(id)];
@@ -44,18 +51,18 @@ export function partitionsOf(items: Context['items'], id: string): readonly Part
 
 export interface PagesAsked {
   readonly table: Table;
-  /** Undefined: the table's own items. */
+  /** If undefined, the table's own items are read. */
   readonly index?: Index;
   readonly from?: Place;
-  /** Undefined: all of them. */
+  /** If undefined, all partitions are read. */
   readonly within?: Partition;
   readonly isEventual: boolean;
-  /** After each page, so that clients come first. */
+  /** The pause after each page, to give priority to client requests. */
   readonly restMs: number;
   readonly signal: AbortSignal;
 }
 
-/** Ends early where the signal is aborted. */
+/** Stops early if the signal aborts. */
 export async function* itemPages(
   { items, clock, isTestMode = false }: Pick<Context, 'items' | 'clock' | 'isTestMode'>,
   asked: PagesAsked,
