@@ -1,4 +1,4 @@
-/** The parameters of backups and restores. */
+/** The input schemas of the backup and restore operations. */
 import { globalIndex, index, longArn, name, settings, tableName, throughputs } from './members.ts';
 import { flag, integer, listOf, long, oneOf, structure, text } from './shape.ts';
 import type { Inputs } from './shape.ts';

@@ -1,4 +1,9 @@
-/** The first check of every request. What must hold: all types are checked before any value. */
+/**
+ * Validates a request against its operation's input schema. This is the first check of every
+ * request.
+ *
+ * Invariant: all types are checked before any value.
+ */
 import { validation } from '../errors.ts';
 import type { Json } from '../errors.ts';
 import { faultsOf } from './faults.ts';
@@ -6,7 +11,10 @@ import { inputs } from './inputs.ts';
 import type { Structure } from './shape.ts';
 import { checkTypes } from './types.ts';
 
-/** Of these the service tells in a sentence what the others tell in a list. */
+/**
+ * For these operations, DynamoDB reports a missing table name with a message of its own instead of
+ * in the list of violations.
+ */
 const ofTables = ['CreateTable', 'DeleteTable', 'DescribeTable', 'UpdateTable'];
 
 function checkTableName(name: string | null | undefined): void {
@@ -14,7 +22,7 @@ function checkTableName(name: string | null | undefined): void {
     throw validation("The parameter 'TableName' is required but was not present in the request");
 }
 
-/** A batch of the most items has no more, if each has one. */
+/** Enough for the largest batch to report one violation per item. */
 const faultsMax = 100;
 
 function firstFaults(input: Structure, json: Json): readonly string[] {
@@ -23,7 +31,7 @@ function firstFaults(input: Structure, json: Json): readonly string[] {
   return faults;
 }
 
-/** Throws WrongShape, or the list of the first faults. */
+/** Throws `WrongShape` for a wrong type, or a validation error that lists the first violations. */
 export function checkInput(operation: string, json: Json): void {
   const input = inputs.get(operation);
   if (input === undefined) return;

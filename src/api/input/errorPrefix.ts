@@ -1,6 +1,7 @@
 /**
- * PutItem, UpdateItem and DeleteItem prefix the errors that they find before looking up the table.
- * Reads, batches, transactions and PartiQL report the same errors without the prefix.
+ * Adds the prefix "1 validation error detected" to errors as DynamoDB does. PutItem, UpdateItem and
+ * DeleteItem prefix the errors that they find before looking up the table. Reads, batches,
+ * transactions and PartiQL report the same errors without the prefix.
  */
 import { UntypedValue } from '../../item/json.ts';
 import { Refused } from '../../item/refused.ts';

@@ -1,6 +1,10 @@
 /**
- * The parameters that say which items, and what of them: expressions, or the older ones in their place.
- * What must hold: placeholders without an expression are refused; what is read of both kinds is the same.
+ * Reads the conditions and projections of a request, from either expressions or the legacy
+ * parameters that preceded them.
+ *
+ * Invariants:
+ * - Placeholders without an expression are rejected.
+ * - Both kinds of parameter are parsed into the same representation.
  */
 import { Expressions } from '../../item/expressions/expressions.ts';
 import type { Condition, Path } from '../../item/expressions/tree.ts';
@@ -14,7 +18,7 @@ import { OlderParameters, refuseBoth } from './olderParameters.ts';
 import type { Parameters } from './parameters.ts';
 
 const placeholders = { ExpressionAttributeNames: /^#\w+$/, ExpressionAttributeValues: /^:\w+$/ };
-/** They are ASCII. */
+/** In bytes, which equal characters because placeholders are ASCII. */
 const placeholderMax = 255;
 
 function entriesOf<T>(
@@ -56,7 +60,10 @@ function valueIn(json: unknown, key: string): Value {
   }
 }
 
-/** `names`: of the parameters that may hold an expression. It comes before all that they say. */
+/**
+ * Checks that the expression parameters are combined legally. `names` are the parameters that may
+ * hold an expression. Call before parsing any of them.
+ */
 export function checkExpressions(given: Parameters, names: readonly string[]): void {
   refuseBoth([given], names);
   const isThere = names.some((name) => given.has(name));
@@ -80,7 +87,10 @@ function checkVariables(names: ReadonlyMap<string, string>, values: Attributes):
 export interface GivenExpressions {
   readonly expressions: Expressions;
   readonly older: OlderParameters;
-  /** Of both, by the names that conditions and updates call them by. */
+  /**
+   * The values of both expressions and legacy parameters, by the names that parsed conditions and
+   * updates use.
+   */
   readonly values: Attributes;
 }
 
@@ -90,7 +100,7 @@ export function expressionsOf(given: Parameters): GivenExpressions {
   checkVariables(attributeNames, attributeValues);
   const values = new Map(attributeValues);
   const keep = (value: Value): string => {
-    // No placeholder is called so.
+    // Cannot collide with a placeholder, which starts with a colon.
     const name = String(values.size);
     values.set(name, value);
     return name;
@@ -99,7 +109,7 @@ export function expressionsOf(given: Parameters): GivenExpressions {
   return { expressions, older: new OlderParameters(given, keep), values };
 }
 
-/** `older`: the parameter that the expression took the place of. */
+/** Reads a condition from `parameter`, or else from the legacy parameter that it replaced. */
 export function conditionIn(
   given: Parameters,
   { expressions, older }: GivenExpressions,

@@ -1,6 +1,8 @@
 /**
- * What is wrong with the parameters of a request, each for itself. What must hold: the types are right
- * already; faults are found in the order in which the model of AWS's clients has the parameters.
+ * Finds the constraint violations of a request's individual parameters, such as lengths, ranges and
+ * patterns. The types must already have been checked.
+ *
+ * Invariant: violations are reported in the order in which AWS's API model lists the parameters.
  */
 import type { Json } from '../errors.ts';
 import { cut, lowered, shownAs } from './shownAs.ts';
@@ -13,7 +15,7 @@ function lengthFaults(length: number, { min = 0, max = Infinity }: Bounds): stri
 
 const ofArns = { min: 1, max: 1_024 };
 
-/** They are those of our own shapes, and few. */
+/** Needs no limit, because the patterns come from the input schemas and are few. */
 const compiled = new Map<string, RegExp>();
 
 function wholly(pattern: string): RegExp {
@@ -33,7 +35,10 @@ function textFaults(text: string, shape: Text): string[] {
   return faults;
 }
 
-/** All that is asked of what stands in a list or a map: it is told where one of them has not got it. */
+/**
+ * Lists all constraints on an element of a list or map. DynamoDB reports the whole list if any
+ * element violates one.
+ */
 function askedOf(shape: Text | Extract<Shape, { is: 'list' }>): string {
   const { min, max } = shape;
   const pattern = shape.is === 'text' ? shape.pattern : undefined;
@@ -47,7 +52,7 @@ function askedOf(shape: Text | Extract<Shape, { is: 'list' }>): string {
   return `must satisfy constraint: [${asked.join(', ')}]`;
 }
 
-/** Of what has more parts than it may have, so many are looked at. */
+/** The most elements that are checked in a list or map that is already too long. */
 const partsMax = 1_000;
 
 function partsOf<T>(all: readonly T[], { max = Infinity }: Bounds): readonly T[] {
@@ -80,7 +85,7 @@ function ownFaults(shape: Shape, json: unknown): readonly string[] {
       return [...lengthFaults(list.length, shape), ...faultsOfEach('Member', shape.of, list)];
     }
     case 'map': {
-      // Of attributes nothing is asked here.
+      // Attribute values are validated elsewhere.
       if (shape.of.is === 'value') return none;
       const all = Object.keys(json as Json);
       const keys = partsOf(all, shape);
@@ -99,12 +104,12 @@ function ownFaults(shape: Shape, json: unknown): readonly string[] {
 const notNull = 'Member must not be null';
 const isGiven = (json: unknown): boolean => json !== undefined && json !== null;
 
-/** Whether faults may be told of what stands in it: of attributes others tell them. */
+/** Whether the shape has nested values to check here. Attribute values are validated elsewhere. */
 const hasParts = (shape: Shape): boolean =>
   shape.is === 'structure' ||
   ((shape.is === 'list' || shape.is === 'map') && shape.of.is !== 'value');
 
-/** Of a key in a place; no name or ARN that is right is longer. */
+/** The longest map key shown in an error's path. No valid name or ARN is longer. */
 const keyMax = 1_024;
 
 /** For these members and their contents, DynamoDB keeps the case of names and does not echo values. */

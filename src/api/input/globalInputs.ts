@@ -1,4 +1,4 @@
-/** The parameters of global tables. */
+/** The input schemas of the global table operations. */
 import { name, settings, tableName } from './members.ts';
 import { flag, integer, listOf, long, oneOf, structure, text } from './shape.ts';
 import type { Inputs, Shape } from './shape.ts';
@@ -27,7 +27,7 @@ const replica = {
   TableClassOverride: settings.TableClass,
 };
 
-/** Of UpdateTable. */
+/** The replica parameters of UpdateTable. */
 export const replicaMembers: Readonly<Record<string, Shape>> = {
   ReplicaUpdates: listOf(
     structure('ReplicationGroupUpdate', {

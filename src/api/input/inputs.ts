@@ -1,4 +1,6 @@
-/** The parameters of each operation, in the order in which AWS checks them. */
+/**
+ * The input schema of each operation, with its parameters in the order in which AWS checks them.
+ */
 import { backupInputs } from './backupInputs.ts';
 import { kinesisInputs } from './kinesisInputs.ts';
 import { globalInputs, replicaMembers } from './globalInputs.ts';

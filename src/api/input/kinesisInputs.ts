@@ -1,4 +1,4 @@
-/** The parameters of Kinesis destinations. */
+/** The input schemas of the Kinesis destination operations. */
 import { longArn, tableName } from './members.ts';
 import { oneOf, structure } from './shape.ts';
 import type { Inputs } from './shape.ts';

@@ -1,6 +1,7 @@
 /**
- * The shapes that operations have among their parameters. What must hold: the names that a parameter may
- * have stand in the order in which the service tells them.
+ * The parameter shapes from which the input schemas of operations are built.
+ *
+ * Invariant: the values of each enum are in the order in which DynamoDB lists them in errors.
  */
 import { flag, integer, listOf, long, mapOf, oneOf, structure, text, value } from './shape.ts';
 
@@ -56,7 +57,7 @@ export const updates = mapOf(
   structure('AttributeValueUpdate', { Value: value, Action: oneOf('ADD', 'DELETE', 'PUT') }),
 );
 
-/** Of all writes of one item; what each has beside it comes first. */
+/** The parameters common to single-item writes. An operation's own parameters come before these. */
 export const write = {
   Expected: expected,
   ConditionalOperator: operator,
@@ -67,7 +68,7 @@ export const write = {
   ...placeholders,
   ReturnValuesOnConditionCheckFailure: ofFailure,
 };
-/** Of all reads of many items. */
+/** The parameters common to Query and Scan. */
 export const read = {
   IndexName: text(name),
   Select: select,
@@ -113,14 +114,14 @@ export const index = {
     NonKeyAttributes: listOf(attributeName, { min: 1, max: 20 }),
   }),
 };
-/** Its keys may be made of several attributes. */
+/** The keys of a global index may consist of several attributes each. */
 export const globalIndex = { ...index, 'KeySchema!': listOf(keyElement, { min: 1 }) };
 export const throughputs = {
   ProvisionedThroughput: units,
   OnDemandThroughput: onDemand,
   WarmThroughput: warm,
 };
-/** What CreateTable and UpdateTable may both say. */
+/** The parameters common to CreateTable and UpdateTable. */
 export const settings = {
   BillingMode: oneOf('PROVISIONED', 'PAY_PER_REQUEST'),
   ...throughputs,

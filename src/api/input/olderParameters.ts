@@ -1,6 +1,9 @@
 /**
- * The parameters that clients sent before there were expressions, and some still send. What must hold:
- * they become what an expression becomes, and no request has both.
+ * Parses the legacy parameters that preceded expressions, such as Expected and AttributeUpdates.
+ *
+ * Invariants:
+ * - They are parsed into the same representation as expressions.
+ * - A request may not mix them with expressions.
  */
 import { updateOf } from '../../item/older/attributeChange.ts';
 import { checkComparison, conditionOf } from '../../item/older/comparison.ts';
@@ -11,7 +14,10 @@ import type { Value } from '../../item/value.ts';
 import { invalidValues, validation } from '../errors.ts';
 import type { Parameters } from './parameters.ts';
 
-/** By the parameters that took their place; in the order in which AWS names them. */
+/**
+ * Maps each expression parameter to the legacy parameters that it replaced, in the order in which
+ * AWS lists them.
+ */
 const olderOf = new Map([
   ['UpdateExpression', ['AttributeUpdates']],
   ['ProjectionExpression', ['AttributesToGet']],
@@ -21,7 +27,9 @@ const olderOf = new Map([
 ]);
 const allOlder = [...new Set([...olderOf.values()].flat())];
 
-/** `names`: of the parameters that may hold an expression. */
+/**
+ * Rejects a request that mixes both kinds. `names` are the parameters that may hold an expression.
+ */
 export function refuseBoth(all: readonly Parameters[], names: readonly string[]): void {
   const isGiven = (name: string): boolean => all.some((given) => given.has(name));
   const expressions = names.filter(isGiven);
@@ -30,7 +38,8 @@ export function refuseBoth(all: readonly Parameters[], names: readonly string[])
     .filter(([name]) => names.includes(name))
     .flatMap(([, each]) => each)
     .filter(isGiven)
-    // What a filter leaves of a query is another matter than its keys.
+    // KeyConditions conflicts only with KeyConditionExpression, and may be combined with a filter
+    // expression.
     .filter((name) => name !== 'KeyConditions' || isGiven('KeyConditionExpression'));
   if (older.length === 0) return;
   throw validation(
@@ -39,7 +48,10 @@ export function refuseBoth(all: readonly Parameters[], names: readonly string[])
   );
 }
 
-/** What `Expected` may have beside the parts of other conditions. */
+/**
+ * Parses one entry of `Expected`, which allows Value and Exists in addition to the fields of other
+ * conditions.
+ */
 function expectedOf(
   name: string,
   given: Parameters,
@@ -78,7 +90,7 @@ export class OlderParameters {
   readonly #given: Parameters;
   readonly #keep: Keep;
 
-  /** `keep`: for the values that conditions and updates call by a name. */
+  /** `keep` registers a value, and returns the name by which conditions and updates refer to it. */
   constructor(given: Parameters, keep: Keep) {
     this.#given = given;
     this.#keep = keep;
@@ -96,7 +108,7 @@ export class OlderParameters {
     return comparisons;
   }
 
-  /** Of an `Expected` or a filter. */
+  /** Parses `Expected` or a filter. */
   condition(parameter: string): Condition | undefined {
     const operator = this.#given.text('ConditionalOperator');
     const count = this.#given.members(parameter)?.size;

@@ -1,4 +1,7 @@
-/** The parameters of a request. What must hold: `checkInput` found nothing wrong with each for itself. */
+/**
+ * Typed access to the parameters of a request. The accessors do not validate, so the request must
+ * already have passed `checkInput`.
+ */
 import { isObject } from '../../item/jsonTypes.ts';
 import type { Json } from '../errors.ts';
 
@@ -11,12 +14,15 @@ export class Parameters {
     this.#json = json;
   }
 
-  /** What is null is not there. */
+  /** Treats null as absent. */
   #get(name: string): unknown {
     return this.#json[name] ?? undefined;
   }
 
-  /** Without what the operation has not got: nobody has checked that. */
+  /**
+   * Keeps only the named parameters. Use it to drop those that the operation does not define, which
+   * have not been validated.
+   */
   only(names: readonly string[]): Parameters {
     return new Parameters(Object.fromEntries(names.map((name) => [name, this.#json[name]])));
   }
@@ -46,7 +52,7 @@ export class Parameters {
     return number === undefined ? undefined : Math.trunc(number);
   }
 
-  /** Clients tell seconds. */
+  /** Converts a timestamp, which clients send in seconds. */
   timeMs(name: string): number | undefined {
     const seconds = this.#get(name) as number | undefined;
     return seconds === undefined ? undefined : Math.round(seconds * 1_000);
@@ -65,7 +71,7 @@ export class Parameters {
     return json && new Parameters(json);
   }
 
-  /** What stands in a map, by its names. */
+  /** Returns the structures in a map parameter, by key. */
   members(name: string): ReadonlyMap<string, Parameters> | undefined {
     const json = this.object(name);
     if (json === undefined) return undefined;
@@ -79,12 +85,12 @@ export class Parameters {
     return this.#get(name) as readonly unknown[] | undefined;
   }
 
-  /** Each element's own parameters. */
+  /** Returns the structures in a list parameter, or none if it is absent. */
   each(name: string): readonly Parameters[] {
     return (this.list(name) ?? []).map((element) => new Parameters(element as Json));
   }
 
-  /** Whether a parameter asks for anything: an empty list does not, nor what is switched off. */
+  /** Whether a parameter requests anything. An empty list and a disabled setting do not. */
   asksFor(name: string): boolean {
     const given = this.#get(name);
     if (Array.isArray(given)) return given.length > 0;

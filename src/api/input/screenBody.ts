@@ -39,8 +39,9 @@ export const screenedBytesMin = 1 << 20;
 const screenedNodesMin = 1 << 16;
 
 /**
- * Parsing costs by the node, not by the byte. Other bodies are not screened, so they get the exact
- * error of the full checks, and DynamoDB's choice among several errors.
+ * Whether a body needs screening. The cost of parsing depends on the number of nodes more than on
+ * the size. Other bodies are not screened, so they get the exact error of the full checks, and
+ * DynamoDB's choice among several errors.
  */
 export const isCostlyToParse = (body: Buffer): boolean =>
   body.length >= screenedBytesMin && hasMoreNodes(body, screenedNodesMin);
@@ -52,7 +53,7 @@ const other = {
   transactionNodesMax: 1 << 19,
   textBytesMax: 4 << 20,
   depthMax: 256,
-  /** Longer names belong to no parameter, and longer literals are no valid number. */
+  /** No parameter has a longer name, and no valid number has a longer literal. */
   tokenLengthMax: 1_024,
 };
 
@@ -71,7 +72,7 @@ const itemBudget = (): ValueBudget => ({
   isStrict: true,
 });
 
-/** A key with this many values is no table's key. Its bytes are left to the full checks. */
+/** No valid key has this many values. The size of a key is left to the full checks. */
 const keyBudget = (name: string): ValueBudget => ({
   bytes: Number.MAX_SAFE_INTEGER,
   elements: 256,
@@ -84,7 +85,7 @@ const keyBudget = (name: string): ValueBudget => ({
   isStrict: true,
 });
 
-/** For all expression values of one action. */
+/** The budget for all expression values of one action. */
 const variablesBudget = (): ValueBudget => ({
   bytes: variablesBytesMax,
   elements: Number.MAX_SAFE_INTEGER,
@@ -134,7 +135,7 @@ class BodyScreen implements OtherJson {
     return first === openBrace ? {} : [];
   }
 
-  /** `name`: of the innermost parameter. */
+  /** Screens the next value against `shape`. `name` is the innermost enclosing parameter. */
   read(shape: Shape, name: string): void {
     if (shape.is === 'value') return this.#operand();
     const first = this.#cursor.peek();
@@ -200,7 +201,7 @@ class BodyScreen implements OtherJson {
     if (elementsMax > itemBytesMax) throw this.#operandTooLarge();
   }
 
-  /** A statement parameter, or a value of the parameters that preceded expressions. */
+  /** Screens a statement parameter, or a value in a legacy parameter such as Expected. */
   #operand(): void {
     this.spend(0);
     const exceeded = (): Error => this.#operandTooLarge();

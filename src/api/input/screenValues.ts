@@ -1,6 +1,8 @@
 /**
- * Measures attribute values in unparsed JSON. Invariant: the size of a valid value never exceeds
- * what `valueBytes` returns, so an item that is rejected here really is too large.
+ * Measures attribute values in unparsed JSON.
+ *
+ * Invariant: the measured size of a valid value never exceeds what `valueBytes` returns, so an item
+ * that is rejected here really is too large.
  */
 import { valueOf } from '../../item/json.ts';
 import { checkValueTypes } from '../../item/jsonTypes.ts';
@@ -9,13 +11,13 @@ import { nestingMax, tooDeep } from '../../item/value.ts';
 import { closeBrace, closeBracket, openBrace, openBracket, quote } from './jsonCursor.ts';
 import type { JsonCursor } from './jsonCursor.ts';
 
-/** What is left for one item, key or set of operands. */
+/** The remaining size allowance of one item, key or set of operands. */
 export interface ValueBudget {
   bytes: number;
-  /** Values and set members. */
+  /** The remaining number of values and set members. */
   elements: number;
   readonly exceeded: () => Error;
-  /** An invalid value fails the whole request with the error of `valueOf`. */
+  /** If true, an invalid value fails the whole request with the error of `valueOf`. */
   readonly isStrict: boolean;
 }
 
@@ -41,7 +43,7 @@ function packed(bytes: Uint8Array, start: number, end: number): number {
 const typeByCode = new Map(types.map((type) => [packed(Buffer.from(type), 0, type.length), type]));
 
 const containerBytes = 3;
-/** Only padding makes a number longer. */
+/** A valid number can be longer than this only if it is padded. */
 const numberLengthMax = 256;
 const zero = '0'.charCodeAt(0);
 const nine = '9'.charCodeAt(0);

@@ -1,6 +1,8 @@
 /**
- * What the parameters of requests are made of, as the model of AWS's clients describes them. What must
- * hold: a shape says all that is asked of a value for itself, whatever else the request has.
+ * The types and builders of input schemas, which follow the shapes of AWS's API model.
+ *
+ * Invariant: a shape states every constraint on a value that does not depend on the rest of the
+ * request.
  */
 export interface Bounds {
   readonly min?: number;
@@ -11,7 +13,7 @@ export interface Text extends Bounds {
   readonly is: 'text';
   readonly pattern?: string;
   readonly oneOf?: readonly string[];
-  /** Of a table: its ARN does as well as its name. */
+  /** For table names: whether the table's ARN is accepted as well. */
   readonly orArn?: boolean;
 }
 
@@ -42,13 +44,13 @@ export type Shape =
   | Text
   | (Bounds & { readonly is: 'number'; readonly type: 'Integer' | 'Long' })
   | { readonly is: 'flag' }
-  /** Of an attribute. */
+  /** An attribute value. */
   | { readonly is: 'value' }
   | ListOf
   | MapOf
   | Structure;
 
-/** By operation, the members of its request as `structure` takes them. */
+/** Maps each operation to the members of its request, in the form that `structure` accepts. */
 export type Inputs = Readonly<Record<string, Readonly<Record<string, Shape>>>>;
 
 export const text = (o: Omit<Text, 'is'> = {}): Text => ({ is: 'text', ...o });
@@ -62,7 +64,7 @@ export const mapOf = (of: Shape, o: Omit<MapOf, 'is' | 'of'> = {}): MapOf => {
   return { is: 'map', of, ...o };
 };
 
-/** The names of members that have to be there end with `!`. */
+/** A member whose name ends with `!` is required. */
 export function structure(name: string, given: Readonly<Record<string, Shape>>): Structure {
   const members = Object.entries(given).map(([key, shape]): readonly [string, Member] => {
     const member = key.replace('!', '');

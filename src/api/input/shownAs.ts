@@ -1,19 +1,21 @@
-/** A parameter as the service writes it into its errors. */
+/** Formats parameter values as DynamoDB prints them in validation errors. */
 import { crc32 } from 'node:zlib';
 import type { Json } from '../errors.ts';
 import type { Shape } from './shape.ts';
 
-/** Members are told by these names. */
+/** Errors show member names with a lower-case first letter. */
 export const lowered = (name: string): string => name.charAt(0).toLowerCase() + name.slice(1);
 
-/** As much as a batch of ordinary items takes. */
+/** Long enough to show a batch of ordinary items in full. */
 const shownMax = 1 << 16;
 
-/** A request may be nothing but one long text, which would be told with each of its faults. */
+/**
+ * A request may consist of one huge string, which would otherwise be repeated in every violation.
+ */
 export const cut = (text: string, lengthMax = shownMax): string =>
   text.length > lengthMax ? `${text.slice(0, lengthMax).toWellFormed()}...` : text;
 
-/** No more of them than are shown in the end. */
+/** Joins the formatted elements, and stops once the result is long enough to be truncated. */
 function joined<T>(all: readonly T[], show: (one: T) => string): string {
   const texts: string[] = [];
   for (let [i, length] = [0, 0]; i < all.length && length <= shownMax; i += 1) {
@@ -23,7 +25,7 @@ function joined<T>(all: readonly T[], show: (one: T) => string): string {
   return texts.join(', ');
 }
 
-/** Where it is long, the whole is still to be cut. */
+/** The result may exceed the length limit, so the caller must still truncate it. */
 export function shownAs(shape: Shape, json: unknown): string {
   if (json === undefined || json === null) return 'null';
   switch (shape.is) {

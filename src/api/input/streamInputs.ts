@@ -1,4 +1,4 @@
-/** The parameters of DynamoDB Streams. */
+/** The input schemas of the DynamoDB Streams operations. */
 import { longArn, tableName } from './members.ts';
 import { integer, long, oneOf, structure, text } from './shape.ts';
 import type { Inputs } from './shape.ts';

@@ -1,4 +1,4 @@
-/** The parameters of transactions. */
+/** The input schemas of the transaction operations. */
 import {
   tableName,
   capacity,

@@ -1,4 +1,4 @@
-/** The parameters of exports, imports and bulk operations. */
+/** The input schemas of exports, imports and bulk operations. */
 import {
   definitions,
   globalIndex,
@@ -40,7 +40,7 @@ const creation = structure('TableCreationParameters', {
   VectorIndexes: vectorIndexes,
 });
 
-/** Those of `CreateTable` that an import may have. */
+/** The names of the `CreateTable` parameters that an import accepts. */
 export const creationParameters = [...creation.members.keys()];
 
 export const transferInputs: Inputs = {

@@ -1,11 +1,13 @@
 /**
- * Whether the JSON of a request has the types that its operation asks for. What must hold: it is judged in
- * the order in which the request was written, as the service does while it reads.
+ * Checks that the JSON of a request has the types that its operation requires.
+ *
+ * Invariant: values are checked in the order in which they appear in the request, because DynamoDB
+ * checks them while it parses.
  */
 import { checkList, checkObject, checkScalar, checkValueTypes } from '../../item/jsonTypes.ts';
 import type { Shape } from './shape.ts';
 
-/** Throws WrongShape. What is null is not there; what the service does not know it passes over. */
+/** Throws `WrongShape`. Null counts as absent, and unknown members are ignored, as in DynamoDB. */
 export function checkTypes(shape: Shape, json: unknown): void {
   if (json === undefined || json === null) return;
   switch (shape.is) {
@@ -23,7 +25,7 @@ export function checkTypes(shape: Shape, json: unknown): void {
       return;
     case 'map':
       checkObject(json);
-      // Of a large object the values by themselves cost twice as much.
+      // On a large object, `Object.values` is twice as slow as this loop.
       for (const key in json) checkTypes(shape.of, json[key]);
       return;
     case 'structure':

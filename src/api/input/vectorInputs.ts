@@ -1,4 +1,4 @@
-/** The parameters of vector indexes, and of searches in them. */
+/** The input schemas of vector indexes and vector searches. */
 import { attributeName, capacity, index, name, placeholders, tableName } from './members.ts';
 import { integer, listOf, long, oneOf, structure, text, value } from './shape.ts';
 import type { Inputs } from './shape.ts';
