@@ -1,6 +1,8 @@
 /**
- * From the name of an operation and the body of a request to what is answered. What must hold: whatever
- * comes in, there is an answer, and an error of AWS's kind where it is none.
+ * Dispatches a DynamoDB API request to its operation: validates the input, authorizes the caller
+ * and runs the handler.
+ *
+ * Invariant: every request gets either a response or an error in AWS's format.
  */
 import { errorInRegion, responseInRegion } from './callerRegion.ts';
 import type { Caller, Context } from './context.ts';
@@ -13,7 +15,10 @@ import { admit } from './policy/admit.ts';
 
 const target = /^DynamoDB(Streams)?_20120810\.([A-Za-z]+)$/;
 
-/** Its name; undefined: there is none of that name. Those of streams are of a service of their own. */
+/**
+ * Returns the operation named by an X-Amz-Target header, or undefined if there is no such
+ * operation. Stream operations must use the DynamoDB Streams prefix, and all others must not.
+ */
 export function operationIn(header: string | readonly string[] | undefined): string | undefined {
   const [, streams, name = ''] = target.exec(String(header)) ?? [];
   const isThere = operations.has(name) && streamOperations.includes(name) === Boolean(streams);

@@ -1,4 +1,4 @@
-/** From whatever went wrong to what a client is told. */
+/** Converts internal errors to the API errors that clients receive. */
 import { WrongShape } from '../item/jsonTypes.ts';
 import { Refused } from '../item/refused.ts';
 import { DiskFull, GroupGone, OutcomeUnknown, Unavailable } from '../services/requests/client.ts';
@@ -12,17 +12,18 @@ import {
   validation,
 } from './errors.ts';
 
-/** Every error as one that is told; `warn` is given those that should not be. */
+/** Returns the API error for any thrown value. Unexpected errors are also passed to `warn`. */
 export function apiErrorOf(error: unknown, warn: (error: unknown) => void): ApiError {
   if (error instanceof ApiError) return error;
   if (error instanceof Refused) return validation(error.message);
   if (error instanceof WrongShape) return serialization(error.message);
-  // Its table was deleted a moment ago, by another endpoint.
+  // Another endpoint has just deleted the table.
   if (error instanceof GroupGone) return notThere();
   if (error instanceof DiskFull) return diskFull(error.message);
   if (error instanceof Unavailable) return unavailable();
   if (!(error instanceof OutcomeUnknown)) warn(error);
-  // The cause does not describe the write, but an unexpected one is still logged.
+  // The outcome of the write is unknown whatever the cause, but an unexpected cause is still
+  // logged.
   else if (error.cause !== undefined) apiErrorOf(error.cause, warn);
   return internal();
 }

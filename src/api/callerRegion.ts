@@ -1,13 +1,14 @@
 /**
- * Clients may sign for any region, and AWS's libraries expect it back in ARNs. No ARN that triad
- * generates is stored with the caller's region, so responses are translated as they leave.
+ * Rewrites the ARNs in responses to name the caller's region. Clients may sign for any region, and
+ * AWS's libraries expect that region back in ARNs. No ARN that triad generates is stored with the
+ * caller's region, so responses are translated as they leave.
  */
 import { isObject } from '../item/jsonTypes.ts';
 import { ApiError, emptyResponse } from './errors.ts';
 import type { Json } from './errors.ts';
 import { account, describedRegion, withRegion } from './table/tableArn.ts';
 
-/** Their responses hold users' items and no ARNs. */
+/** Operations whose responses contain users' items and no ARNs. */
 const itemOperation = /^(?:Batch|Transact|Execute|Query|Scan|SearchVectors|GetRecords)|Item$/;
 /** A replica's ARN names the replica's region. `resource` is part of a throttling reason. */
 const arnMember = /^(?:(?!Replica)[A-Za-z]+Arn|resource)$/;

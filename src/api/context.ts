@@ -1,4 +1,4 @@
-/** What all operations are given. */
+/** The dependencies that an endpoint passes to every operation. */
 import type { SealedObjects, TableBackups } from '../services/backup/tableBackups.ts';
 import type { TableHistory } from '../services/backup/tableHistory.ts';
 import type { Kinesis } from '../services/kinesis/kinesis.ts';
@@ -23,9 +23,9 @@ import type { Tables } from './table/tables.ts';
 export interface Context {
   readonly items: ItemClient;
   readonly tables: Tables;
-  /** Undefined: tables have none for themselves. */
+  /** Undefined if tables use the shared groups of the config instead of dedicated groups. */
   readonly groups?: TableGroups | undefined;
-  /** Undefined: nothing is counted, and nobody is throttled. */
+  /** Admission control. If undefined, requests are neither metered nor throttled. */
   readonly tolls?: Tolls | undefined;
   readonly feed: Feed;
   readonly regions: Regions;
@@ -35,59 +35,71 @@ export interface Context {
     readonly coordinator: Coordinator;
     readonly sweep: Sweep;
   };
-  /** Undefined: the region has none. */
+  /** Undefined if the region has no archive. */
   readonly archive?:
     | {
         readonly history: TableHistory;
         readonly backups: TableBackups<Backup>;
         readonly objects: SealedObjects;
         readonly buckets: Buckets;
-        /** So far back it goes. */
+        /** The archive's retention period. */
         readonly days: number;
-        /** The backups and restores that this endpoint is at. */
+        /** This endpoint's queue of backups and restores. */
         readonly jobs: JobQueue;
-        /** Its exports, imports and bulk puts: slow ones keep no backup waiting. */
+        /**
+         * A separate queue for exports, imports and bulk puts, so that slow ones do not delay
+         * backups.
+         */
         readonly transfers: JobQueue;
       }
     | undefined;
-  /** There is no other endpoint, and requests wait for their background work: see testMode/. */
+  /**
+   * True if this is the only endpoint and requests wait for their background work: see
+   * src/api/testMode/.
+   */
   readonly isTestMode?: boolean;
-  /** See encryption.ts. */
+  /** Whether requests may specify server-side encryption: see src/api/table/encryption.ts. */
   readonly acceptsSse: boolean;
-  /** Told of what has gone wrong beside requests. */
+  /** Reports an error in background work. */
   readonly failed: (error: unknown, worker?: string) => void;
   readonly clock: Clock;
-  /** Of the wall clock. */
+  /** Reads the wall clock. */
   readonly nowMs: () => number;
-  /** See services/requests/regionTime.ts. Undefined: no other machine is asked. */
+  /**
+   * Reads the region's time: see src/services/requests/regionTime.ts. If undefined, only the local
+   * clock is used.
+   */
   readonly regionMs?: (() => Promise<number>) | undefined;
-  /** HOST:PORT of the endpoint itself. */
+  /** The endpoint's own HOST:PORT. */
   readonly host: string;
-  /** An id for a table, as long as `tableIdLength`. */
+  /** Generates a table id of `tableIdLength` characters. */
   readonly newId: () => string;
-  /** The ids of the tables whose items this endpoint removes. */
+  /** The ids of the tables whose items this endpoint is deleting. */
   readonly removing: Set<string>;
-  /** Undefined: the region's config names none. */
+  /** Undefined unless the region's config specifies Kinesis. */
   readonly kinesis?: Kinesis | undefined;
-  /** The ids of the destinations that this endpoint sends to, or tries to claim. */
+  /** The ids of the Kinesis destinations that this endpoint is sending to or trying to claim. */
   readonly forwarding: Set<string>;
-  /** For what goes on after the answer; it is ended with the endpoint. */
+  /**
+   * Starts background work that continues after the response. It is aborted when the endpoint
+   * stops.
+   */
   readonly later: (work: (signal: AbortSignal) => Promise<void>) => void;
 }
 
-/** Who has sent a request. */
+/** The sender of a request. */
 export interface Caller {
-  /** Undefined: the endpoint serves anybody, and nobody has a name. */
+  /** The access key id. Undefined if the endpoint does not authenticate clients. */
   readonly keyId?: string | undefined;
-  /** Undefined: it may do all. */
+  /** Undefined if the caller is unrestricted. */
   readonly rights?: Rights | undefined;
-  /** The one that it has signed for. */
+  /** The region for which the request was signed. */
   readonly region?: string | undefined;
-  /** It has come by HTTPS. */
+  /** Whether the request arrived over HTTPS. */
   readonly isSecure: boolean;
 }
 
-/** From the parameters of a request to its answer. Throws `ApiError`, or `Refused` of src/item. */
+/** Handles one API operation. Throws `ApiError`, or the validation error of src/item. */
 export type Operation = (
   given: Parameters,
   context: Context,

@@ -1,6 +1,8 @@
 /**
- * What the endpoint refuses, by AWS's names and in its words. What must hold: an error is made here, so
- * that the same fault is always told in the same way.
+ * The errors that the endpoint returns, with AWS's exception names and messages.
+ *
+ * Invariant: all API errors are constructed here, so that the same fault is always reported in the
+ * same way.
  */
 export type Json = Readonly<Record<string, unknown>>;
 
@@ -14,10 +16,11 @@ const validate = 'com.amazon.coral.validate#';
 
 interface ErrorOptions {
   readonly status?: number;
+  /** Additional fields of the response body. */
   readonly more?: Json;
-  /** What the message is called in the answer. */
+  /** The name of the response field that holds the message. AWS capitalizes it for some errors. */
   readonly called?: string;
-  /** The connection closes after it. */
+  /** Whether to close the connection after the response. */
   readonly isLast?: boolean;
 }
 
@@ -38,7 +41,7 @@ export class ApiError extends Error {
     this.body = { __type: type, ...(message !== undefined && { [called]: message }), ...more };
   }
 
-  /** Its name without what others have too. */
+  /** The exception name without its namespace and its "Exception" suffix. */
   get code(): string {
     return String(this.body['__type']).replace(/^.*#|Exception$/g, '');
   }
@@ -48,7 +51,7 @@ export class ApiError extends Error {
   }
 }
 
-/** Its request may do the same later. */
+/** The codes of errors after which the same request may succeed later. */
 const throttlingCodes = ['ProvisionedThroughputExceeded', 'Throttling'];
 
 export const validation = (message: string): ApiError =>
@@ -75,11 +78,14 @@ export const tableNotThere = (name: string): ApiError =>
 export const arnNotThere = (arn: string): ApiError =>
   notThere(`Requested resource not found: ResourcArn: ${arn} not found`);
 
-/** `type`: by what AWS calls the fault, each kind of thing has its own. */
+/** Creates an error in DynamoDB's namespace. `type` is AWS's name for the exception. */
 export const noSuch = (type: string, message: string): ApiError =>
   new ApiError(`${own}${type}`, message);
 
-/** Of operations that know tables by this name alone. */
+/**
+ * For operations, such as backups, that report a missing table as TableNotFoundException instead of
+ * ResourceNotFoundException.
+ */
 export const backupsNotThere = (name: string): ApiError =>
   new ApiError(`${own}TableNotFoundException`, `Table not found: ${name}`);
 
@@ -89,7 +95,7 @@ export const inUse = (message: string): ApiError =>
 export const limitExceeded = (message: string): ApiError =>
   new ApiError(`${own}LimitExceededException`, `Subscriber limit exceeded: ${message}`);
 
-/** `item`: the one that the condition did not hold for, where the request asks for it. */
+/** `item` is the item that failed the condition, if the client asked for it to be returned. */
 export const conditionFailed = (item?: Json): ApiError =>
   new ApiError(`${own}ConditionalCheckFailedException`, 'The conditional request failed', {
     more: item === undefined ? {} : { Item: item },
@@ -118,11 +124,11 @@ export const unknownRegion = (region: string, known: readonly string[]): ApiErro
         : `The regions of this endpoint are: ${known.join(', ')}`),
   );
 
-/** Of a request that changes nothing then. */
+/** Another region is unreachable, and the request had no effect. */
 export const regionAway = (message: string): ApiError =>
   new ApiError(`${service}ServiceUnavailableException`, message, { status: 503 });
 
-/** Codes of AWS for what is told by other names elsewhere. */
+/** Maps error codes to the different names that AWS uses for them in batches and transactions. */
 const reasonCodes = new Map([
   ['Validation', 'ValidationError'],
   ['Serialization', 'ValidationError'],
@@ -130,7 +136,7 @@ const reasonCodes = new Map([
   ['Throttling', 'ThrottlingError'],
 ]);
 
-/** An error as it is told of one part of a batch, or of a transaction. */
+/** Formats an error as the failure reason of one part of a batch or transaction. */
 export function reasonOf({ code, message, body: { Item } }: ApiError): Json {
   return {
     Code: reasonCodes.get(code) ?? code,
@@ -139,7 +145,7 @@ export function reasonOf({ code, message, body: { Item } }: ApiError): Json {
   };
 }
 
-/** `errors`: of its items, in their order. */
+/** `errors` has one entry per action, in request order. */
 export function transactionCancelled(errors: readonly (ApiError | undefined)[]): ApiError {
   const reasons = errors.map((error) => (error === undefined ? { Code: 'None' } : reasonOf(error)));
   const codes = reasons.map(({ Code }) => Code).join(', ');
@@ -167,14 +173,14 @@ export const tokenMismatch = (): ApiError =>
     { called: 'Message' },
   );
 
-/** Why a request is refused for the time being, and whose limit it is. */
+/** Which limit throttled a request, and the resource that has the limit. */
 export interface ThrottlingReason {
   readonly reason: string;
-  /** An ARN. */
+  /** The ARN of the table or index. */
   readonly resource: string;
 }
 
-/** Of a table, or an index, that was given so many units a second. */
+/** The throttling error of a provisioned table or index. */
 export const throughputExceeded = (reason: ThrottlingReason): ApiError =>
   new ApiError(
     `${own}ProvisionedThroughputExceededException`,
@@ -187,7 +193,7 @@ export const throughputExceeded = (reason: ThrottlingReason): ApiError =>
     { more: { ThrottlingReasons: [reason] } },
   );
 
-/** Of one on demand. */
+/** The throttling error of an on-demand table or index. */
 export const throttled = (reason: ThrottlingReason): ApiError =>
   new ApiError(
     `${availability}ThrottlingException`,
@@ -200,21 +206,21 @@ export const throttled = (reason: ThrottlingReason): ApiError =>
     { more: { throttlingReasons: [reason] } },
   );
 
-/** A write may have happened, or may still. */
+/** A write may have taken effect, or may still do so. */
 export const internal = (): ApiError =>
   new ApiError(`${own}InternalServerError`, 'Internal server error', { status: 500 });
 
-/** Nothing happened. */
+/** The request had no effect. */
 export const unavailable = (): ApiError =>
   new ApiError(`${service}ServiceUnavailableException`, 'The service is unavailable, try again', {
     status: 503,
   });
 
-/** Nothing happened, and retries will fail until space is freed. */
+/** The request had no effect, and retries will fail until space is freed. */
 export const diskFull = (message: string): ApiError =>
   new ApiError(`${service}ServiceUnavailableException`, message, { status: 503 });
 
-/** Of large requests there are too many. */
+/** The endpoint has no memory to spare for another large request. */
 export const crowded = (): ApiError =>
   new ApiError(
     `${service}ServiceUnavailableException`,
@@ -245,7 +251,7 @@ export const unknownClient = (): ApiError =>
 const refusedAccess = (message: string): ApiError =>
   new ApiError(`${service}AccessDeniedException`, message, { called: 'Message' });
 
-/** The client's key is not for that table, or not for that. */
+/** The client's access key does not permit this operation on this table. */
 export const accessDenied = (operation: string, table: string): ApiError =>
   refusedAccess(
     `The key is not authorized to perform: dynamodb:${operation} on resource: ${table}`,
@@ -287,6 +293,9 @@ export const wrongSignature = (
     'AWS Secret Access Key and signing method. Consult the service documentation for details.',
 ): ApiError => new ApiError(`${service}InvalidSignatureException`, why);
 
-/** What AWS has and this endpoint has not: told at once, and never passed over. */
+/**
+ * Rejects a DynamoDB feature that this endpoint does not implement, instead of silently ignoring
+ * it.
+ */
 export const notYet = (parameter: string): ApiError =>
   validation(`${parameter} is not supported by this endpoint yet`);

@@ -1,6 +1,10 @@
 /**
- * What `UpdateTable` does to global and vector indexes. What must hold: one index at a time is made or deleted, and
- * one that is being made can be deleted once it is filled; nothing is changed where anything is refused.
+ * Implements the part of `UpdateTable` that creates, updates and deletes global and vector indexes.
+ *
+ * Invariants:
+ * - Only one index is created or deleted at a time. An index that is being created can be deleted
+ *   once its backfill has started.
+ * - If any part of a request is rejected, nothing is changed.
  */
 import { definedOf } from '../item/indexes.ts';
 import { inUse, invalidValues, limitExceeded, notThere, validation } from './errors.ts';
@@ -76,7 +80,7 @@ function vectorUpdateOf(given: Parameters): Update {
     : { kind: 'make', name, index: readVectorIndex(made) };
 }
 
-/** Undefined: there are none. */
+/** Returns undefined if the request has no index updates. */
 export function readIndexUpdates(given: Parameters): IndexUpdates | undefined {
   const all = [
     ...given.each('GlobalSecondaryIndexUpdates').map(updateOf),
@@ -124,7 +128,7 @@ function newGlobal({ global = [] }: Table, index: GivenIndex, types: Types, id: 
   return indexOf(index, id, types);
 }
 
-/** Its search schema may name what the table has defined already. */
+/** The search schema may use attributes that the table has already defined. */
 function newVector(table: Table, index: GivenVectorIndex, given: Types, id: string): Index {
   const types = new Map([
     ...definedIn(table).map(({ name, type }) => [name, type] as const),
@@ -169,7 +173,9 @@ function withUnits(index: Index, units: Paid['units'], nowMs: number): Index {
   return toProvisioned(index, changedThroughput(index.throughput, units, nowMs));
 }
 
-/** Nobody deletes an index that not all groups know, nor changes one that goes. */
+/**
+ * An index cannot be changed or deleted until all groups know of it, or while it is being deleted.
+ */
 function refuseBusy(table: Table, { name, work }: Index, kind: 'change' | 'delete'): void {
   const isBusy = work?.phase === 'made' || work?.phase === 'gone';
   if (!isBusy) return;
@@ -194,7 +200,7 @@ function changed(table: Table, update: Exclude<Update, { kind: 'make' }>, o: Mad
   return { ...table, global: global.with(at, next) };
 }
 
-/** `table`: as it is paid for from now on. */
+/** `table` must already have the billing mode that the request sets. */
 export function withIndexUpdates(
   table: Table,
   { all, types }: IndexUpdates,

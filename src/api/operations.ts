@@ -1,4 +1,4 @@
-/** The operations that there are, by the names that clients call them by. */
+/** The table of all API operations, by name. */
 import type { Operation } from './context.ts';
 import { globalOperations } from './global/operations.ts';
 import { batchExecuteStatement } from './operation/batchExecuteStatement.ts';
@@ -122,5 +122,5 @@ export const operations: ReadonlyMap<string, Operation> = new Map([
   ['UpdateTimeToLive', updateTimeToLive],
 ]);
 
-/** Of a service of their own. */
+/** The operations of DynamoDB Streams, which AWS treats as a separate service. */
 export const streamOperations = ['DescribeStream', 'GetRecords', 'GetShardIterator', 'ListStreams'];

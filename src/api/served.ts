@@ -1,7 +1,11 @@
 /**
- * What an endpoint tells the control plane of availability: its own answers, and the reports of its clients. What
- * must hold: no answer waits for it; names count only where they are those of tables, and a client reports of no
- * table that its key may not read.
+ * Reports availability to the control plane: the outcomes of the endpoint's own requests, and the
+ * reports that its clients send.
+ *
+ * Invariants:
+ * - Reporting never delays a response.
+ * - Only the names of existing tables are counted.
+ * - A client cannot report on a table that its key may not read.
  */
 import { addTo, noCounts, wholeService } from '../services/availability/counts.ts';
 import { BadReport, readReport } from '../services/availability/readReport.ts';
@@ -26,7 +30,7 @@ import type { Tables } from './table/tables.ts';
 
 const reportMs = 5_000;
 const tablesMs = 2_000;
-/** Of all clients of one endpoint; the others try again later. */
+/** The limit for all clients of one endpoint together. Rejected clients retry later. */
 export const reportsPerSecondMax = 100;
 
 export interface ServedOptions {
@@ -34,11 +38,11 @@ export interface ServedOptions {
   readonly clock: Clock;
   /** Absent if no other regions are configured. */
   readonly regionTroubles?: (() => readonly RegionTrouble[]) | undefined;
-  /** To the control plane. */
+  /** Sends a report to the control plane. */
   readonly send: (report: SentReport) => Promise<void>;
 }
 
-/** The client's own faults, and throttling, have a status below it. */
+/** Client errors and throttling have a status below 500, and do not count as failures. */
 const isFailure = (thrown: unknown): boolean => apiErrorOf(thrown, () => undefined).status >= 500;
 
 const isDenied = (thrown: unknown): boolean =>
@@ -57,7 +61,10 @@ export class Served {
     this.#regionsTimer = o.regionTroubles && o.clock.every(reportMs, () => this.#reportRegions());
   }
 
-  /** Does not wait for requests to count. A report that is lost is replaced by the next. */
+  /**
+   * Reports problems with other regions even if there are no requests to count. A lost report is
+   * replaced by the next.
+   */
   #reportRegions(): void {
     const regions = this.#o.regionTroubles?.() ?? [];
     if (regions.length === 0) return;
@@ -65,7 +72,7 @@ export class Served {
     this.#o.send({ by: 'endpoint', reporter, batches: [], regions }).catch(() => undefined);
   }
 
-  /** Counts a request when it is answered. */
+  /** Counts a request when its response is ready. */
   watch(operation: string, request: Json, answered: Promise<Json>): void {
     const subject = subjectOf(operation, request);
     if (subject === undefined) return;
@@ -75,7 +82,10 @@ export class Served {
     );
   }
 
-  /** Of a request that did not get to its operation. Strangers must not make the figures look better. */
+  /**
+   * Counts a request that was rejected before it reached its operation. Only failures count, so
+   * that unauthenticated clients cannot inflate availability.
+   */
   turnedAway(operation: string, thrown: unknown): void {
     const subject = subjectOf(operation, {});
     if (subject !== undefined && isFailure(thrown)) this.#count(subject, true);
@@ -86,7 +96,10 @@ export class Served {
     this.#reporter.count({ kind, tables: known }, hasFailed);
   }
 
-  /** Gives the report of a client to the control plane. `rights`: of its key; undefined: all. Throws `ApiError`. */
+  /**
+   * Forwards a client's report to the control plane. `rights` are the permissions of its key, or
+   * undefined if it is unrestricted. Throws `ApiError`.
+   */
   async pass(json: Json, rights: Rights | undefined): Promise<Json> {
     const second = Math.floor(this.#o.clock.nowMs() / 1_000);
     if (second !== this.#passed.second) this.#passed = { second, reports: 0 };
@@ -107,13 +120,17 @@ export class Served {
     const { tables } = this.#o;
     if (names.every((name) => tables.isKnown(name))) return new Set(names);
     const listed = await this.#allInTime();
-    // Nothing would be left of it: its client keeps it, and tells it again.
+    // Filtering would discard the whole report. Fail instead, so that the client keeps it and sends
+    // it again.
     if (listed === undefined && !names.some((name) => tables.isKnown(name))) throw unavailable();
     const all = new Set(listed?.map(({ name }) => name));
     return new Set(names.filter((name) => all.has(name) || tables.isKnown(name)));
   }
 
-  /** Undefined, where the region does not answer: reports are wanted most then. */
+  /**
+   * Lists the tables, or returns undefined on an error or timeout. Reports matter most when the
+   * region is unresponsive.
+   */
   #allInTime(): Promise<readonly Table[] | undefined> {
     return new Promise((done) => {
       const late = this.#o.clock.after(tablesMs, () => done(undefined));
@@ -140,7 +157,7 @@ function reportIn(json: Json): Report {
   }
 }
 
-/** What it says of the service becomes the sum of those tables. */
+/** Keeps only the rows of `tables`, and recomputes the row for the whole service as their sum. */
 function withTables(batch: Batch, tables: ReadonlySet<string>): Batch {
   const rows = batch.rows.filter(({ table }) => tables.has(table));
   const sum: Row = { table: wholeService, ...noCounts() };

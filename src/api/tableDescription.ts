@@ -1,6 +1,8 @@
 /**
- * A table as AWS describes it. What must hold: what is not said of a table in AWS's answers is not here
- * either; while a table is made or deleted less is said of it.
+ * Builds table descriptions in AWS's format.
+ *
+ * Invariant: a description omits every field that AWS would omit. In particular, a table that is
+ * being created or deleted has fewer fields.
  */
 import { createHash } from 'node:crypto';
 import { definedOf, partitionKeysOf, sortKeysOf } from '../item/indexes.ts';
@@ -14,7 +16,7 @@ import type { Index, KeyAttribute, Table } from './table/table.ts';
 import { isVectorIndex, vectorSettings } from './vector/vectorDefinitions.ts';
 import { latestDescription, liveStream } from './stream/streams.ts';
 
-/** AWS's ids are UUIDs; this one follows from the table's own. */
+/** AWS's table ids are UUIDs, so one is derived from the internal id. */
 export function idOf({ id }: Pick<Table, 'id'>): string {
   const digits = createHash('sha256').update(id).digest('hex');
   return digits.replace(/^(.{8})(.{4}).(.{3}).(.{3})(.{12}).*$/, '$1-$2-4$3-8$4-$5');
@@ -31,7 +33,7 @@ function throughputDescription({ throughput }: Pick<Table, 'throughput'>, nowMs?
   };
 }
 
-/** Nothing for a table that never was on demand. */
+/** Empty for a table that has never been on-demand. */
 function billingSummary({ throughput, onDemandMs, createdMs }: Table, isNew: boolean): Json {
   if (throughput !== undefined && onDemandMs === undefined) return {};
   const sinceMs = onDemandMs ?? createdMs;
@@ -100,11 +102,14 @@ function indexStatus({ name, work }: Index, { changed }: Occasion): Json {
 }
 
 interface Occasion {
-  /** In the answer to who makes it. It is there already; AWS makes its clients wait, and they do. */
+  /**
+   * True in the response to the request that creates the table. The table already exists, but is
+   * reported as CREATING, as clients expect from AWS.
+   */
   readonly isNew?: boolean;
-  /** Undefined: it is described as it once was. */
+  /** Undefined when describing a past state of the table, such as in a backup. */
   readonly nowMs?: number;
-  /** In the answer to who changes global indexes: their names. */
+  /** In the response to a request that updates global indexes, the names of those indexes. */
   readonly changed?: readonly string[] | undefined;
 }
 
@@ -128,7 +133,10 @@ function globalDescriptions(table: Table, occasion: Occasion): Json {
   };
 }
 
-/** None of a table that goes; a backup of it, which tells what it once was, has them. */
+/**
+ * Omits the indexes of a table that is being deleted, unless this describes a past state for a
+ * backup.
+ */
 function indexDescriptions(table: Table, occasion: Occasion): Json {
   if (table.status === 'DELETING' && occasion.nowMs !== undefined) return {};
   return {
@@ -139,7 +147,7 @@ function indexDescriptions(table: Table, occasion: Occasion): Json {
   };
 }
 
-/** While not all groups know of a change. */
+/** Whether a stream or index change has not yet reached all of the table's groups. */
 function isUpdating(table: Table): boolean {
   const { status, global = [] } = table;
   const isTold = (liveStream(table)?.status ?? 'ENABLED') === 'ENABLED';
@@ -169,7 +177,7 @@ function restoreDescription({ restored, status, isImporting }: Table): Json {
   };
 }
 
-/** Of a table that was told to go. */
+/** The description of a table whose deletion has been requested. */
 export const deletionDescription = (table: Table): Json => ({
   TableName: table.name,
   TableStatus: 'DELETING',

@@ -1,6 +1,8 @@
 /**
- * What serves the tables of a region, whoever brings the requests, and what goes on beside them: items
- * leave, and indexes follow. What must hold: what is begun later ends with the service.
+ * Serves the tables of a region independently of the transport, and runs the background workers,
+ * such as item expiry and index propagation.
+ *
+ * Invariant: all background work stops when the service is closed.
  */
 import { setMaxListeners } from 'node:events';
 import { SealedObjects, TableBackups } from '../services/backup/tableBackups.ts';
@@ -38,30 +40,32 @@ import { workersFor } from './workers.ts';
 const retryMs = 1_000;
 
 export interface TableServiceOptions {
-  /** Of the region; it is closed by whoever made it. */
+  /** The client of the region's storage nodes. The caller must close it. */
   readonly client: Client;
   readonly groups: number;
-  /** Asked for each request; see services/router/router.ts. */
+  /** Consulted for each request: see src/services/router/router.ts. */
   readonly router?: ItemRouter | undefined;
   readonly clock: Clock;
-  /** Of the wall clock. */
+  /** Reads the wall clock. */
   readonly nowMs: () => number;
-  /** See context.ts. */
+  /** See `Context`. */
   readonly regionMs?: Context['regionMs'];
-  /** HOST:PORT of the endpoint itself. */
+  /** The endpoint's own HOST:PORT. */
   readonly host: string;
-  /** New tables have groups for themselves, which the control plane makes. */
+  /** If set, each new table gets dedicated groups, which the control plane creates. */
   readonly ownGroups?: TableGroupsOptions | undefined;
   readonly admission?: AdmissionOptions | undefined;
-  /** For backups; undefined: the region has none. It is closed by whoever opened it. */
+  /** The archive for backups, or undefined if the region has none. The caller must close it. */
   readonly archive?: ArchiveAccess | undefined;
-  /** Gives reports of availability to the control plane; undefined: nothing is counted. */
+  /**
+   * Sends availability reports to the control plane. If undefined, availability is not measured.
+   */
   readonly report?: ServedOptions['send'] | undefined;
-  /** Undefined: no table can have a Kinesis destination. It is closed by whoever made it. */
+  /** If undefined, no table can have a Kinesis destination. The caller must close it. */
   readonly kinesis?: Kinesis | undefined;
-  /** For global tables; undefined: there are no other regions. */
+  /** The transport for global tables, or undefined if there are no other regions. */
   readonly regions?: RegionWire | undefined;
-  /** See encryption.ts. */
+  /** Whether requests may specify server-side encryption: see src/api/table/encryption.ts. */
   readonly acceptsSse?: boolean | undefined;
   /** Handles the requests of `triad dev --test`. */
   readonly testMode?: { readonly answer: typeof answer } | undefined;
@@ -69,11 +73,14 @@ export interface TableServiceOptions {
   readonly warn: (error: unknown, worker?: string) => void;
 }
 
-/** See services/admission. */
+/** The options of admission control: see src/services/admission. */
 export interface AdmissionOptions {
-  /** Whoever consumes more than a table has is throttled. */
+  /** If true, requests beyond a table's capacity are throttled. Otherwise they are only counted. */
   readonly isHeld: boolean;
-  /** A server that does not answer by then is taken for gone, and the next one takes its place. */
+  /**
+   * An admission server that does not respond within this time is presumed down, and the next one
+   * is used.
+   */
   readonly serverMs?: number;
 }
 
@@ -99,7 +106,7 @@ export class TableService {
   readonly #later = new Set<Promise<void>>();
 
   constructor(o: TableServiceOptions) {
-    // All that goes on beside requests listens.
+    // Every background task listens to this signal.
     setMaxListeners(0, this.#ending.signal);
     this.#o = o;
     const { client, clock, nowMs, host } = o;
@@ -175,17 +182,17 @@ export class TableService {
   }
 
   #failed(error: unknown, worker?: string): void {
-    // Requests tell of a region that does not answer.
+    // An unresponsive region is not logged here, because client requests already report it.
     if (!this.#ending.signal.aborted && !isUnanswered(error)) this.#o.warn(error, worker);
   }
 
-  /** Tried until it is done, or the service ends. */
+  /** Runs background work, and retries it until it succeeds or the service is closed. */
   #begin(work: Work, worker?: string): void {
     const { signal } = this.#ending;
     const run = async (): Promise<void> => {
       while (!signal.aborted) {
         try {
-          // A region that does not answer keeps nobody from ending.
+          // Do not let an unresponsive region delay shutdown.
           return await unlessAborted(work(signal), signal);
         } catch (error) {
           if (signal.aborted) return;

@@ -1,6 +1,7 @@
 /**
- * Whether all that a stopped region has stored of its tables is logically valid. Each record is read once,
- * and what it depends on is looked up: memory does not grow with the tables.
+ * Verifies offline that the items and index entries stored by a stopped region are logically valid.
+ * Each record is read once and the records that it depends on are looked up, so memory use does not
+ * grow with the size of the tables.
  */
 import { ended, entryOf, hasEntry, indexedValues } from '../item/indexes.ts';
 import { attributesJson } from '../item/json.ts';
@@ -27,7 +28,7 @@ import { keyAttributes, keyOfItem } from './table/itemKeys.ts';
 import type { Index, Table } from './table/table.ts';
 import { isServed } from './table/tables.ts';
 
-/** Whose records have an id. */
+/** The table or index that owns the records stored under an id. */
 interface Holder {
   readonly table: Table;
   readonly index?: Index;
@@ -36,7 +37,7 @@ interface Holder {
 const indexesOf = ({ local = [], global = [] }: Table): readonly Index[] => [...local, ...global];
 const isLocal = ({ local = [] }: Table, index: Index): boolean => local.includes(index);
 
-/** What is being made, filled or deleted may be there in part. */
+/** A table or index that is being created, backfilled or deleted may be incomplete. */
 const isWhole = ({ table, index }: Holder): boolean => isServed(table) && index?.work === undefined;
 
 async function tablesOf(stored: StoredRegion): Promise<readonly Table[]> {
@@ -52,7 +53,7 @@ async function tablesOf(stored: StoredRegion): Promise<readonly Table[]> {
   return tables;
 }
 
-/** Where an index has an item; undefined: nowhere. */
+/** Returns the key of the item's entry in an index, or undefined if it should have none. */
 function placeIn(table: Table, index: Index, item: Attributes, key: string): string | undefined {
   if (!isLocal(table, index)) return hasEntry(index, item) ? entryKey(index, item, key) : undefined;
   const sort = indexedValues(index, item)?.[1];
@@ -60,7 +61,7 @@ function placeIn(table: Table, index: Index, item: Attributes, key: string): str
   return sort && inTable(partitionOfKey(key), index.id) + ended(keyText(sort)) + end;
 }
 
-/** The value, or the error that it took. */
+/** Returns the result of `work`, or the error that it throws. */
 function attempt<T>(work: () => T): T | Error {
   try {
     return work();
@@ -98,7 +99,7 @@ function checkItem(stored: StoredRegion, table: Table, record: Stored, findings:
   }
 }
 
-/** Whether an entry is what its item makes it. That of a local index is its item's key. */
+/** Whether an index entry matches its item. The value of a local index entry is the item's key. */
 function isEntryRight(stored: StoredRegion, table: Table, index: Index, entry: Stored): boolean {
   const held = isLocal(table, index) ? undefined : readStored(entry.value);
   const key = held === undefined ? entry.value : keyOfItem(table, held);

@@ -28,7 +28,10 @@ export interface EndpointFeatures {
   readonly hasArchive: boolean;
   readonly hasOtherRegions: boolean;
   readonly isMetered?: boolean;
-  /** Requests delete tables and maintain indexes themselves. */
+  /**
+   * In test mode, requests delete tables and maintain indexes themselves instead of leaving that to
+   * workers.
+   */
   readonly isTestMode?: boolean;
 }
 
