@@ -2,11 +2,11 @@
 import { expect, it } from 'vitest';
 import { runArchiveJobs } from '../../src/api/backup/backupWork.ts';
 import { JobQueue } from '../../src/api/jobs/jobQueue.ts';
-import type { Context } from '../../src/api/context.ts';
 import { sleep } from '../../src/world/clock.ts';
 import { Events } from '../simulation/events.ts';
 import { ProcessLife } from '../simulation/processLife.ts';
 import { SeededRandom } from '../simulation/seededRandom.ts';
+import { stubContext } from './stubContext.ts';
 
 const tableOf = (id: string, backups: number) => ({
   id,
@@ -31,7 +31,7 @@ it.each(['fail', 'are never archived'])('begins a backup behind twelve that %s',
     await (how === 'fail' ? sleep(clock, failsMs, signal) : texts.next());
     throw new Error('no room');
   };
-  const context = {
+  const context = stubContext({
     ...{ clock, nowMs: clock.nowMs, failed: () => undefined },
     items: {
       get: async (key: string) => claims.get(key) ?? null,
@@ -44,8 +44,8 @@ it.each(['fail', 'are never archived'])('begins a backup behind twelve that %s',
       find: async (name: string) => tables.find((table) => table.name === name),
     },
     archive: { jobs: new JobQueue(), backups: { write }, history: { reaches: async () => false } },
-  };
-  void runArchiveJobs(context as unknown as Context, signal);
+  });
+  void runArchiveJobs(context, signal);
   await events.until(10_000_000);
   expect(begun).toHaveLength(4);
   tables.push(tableOf('z', 1));

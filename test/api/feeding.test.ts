@@ -1,14 +1,14 @@
 /** Which groups are fed from, whatever becomes of the region meanwhile. */
 import { expect, it, vi } from 'vitest';
-import type { Context } from '../../src/api/context.ts';
 import { runIndexPropagation } from '../../src/api/indexes/feeding.ts';
+import { stubContext } from './stubContext.ts';
 
 it('keeps its feeders where the tables could not be read, and leaves none behind', async () => {
   const table = { status: 'ACTIVE', global: [], parts: [{ from: '', group: 1 }] };
   const feeders: AbortSignal[] = [];
   const failures: unknown[] = [];
   let looks = 0;
-  const context = {
+  const context = stubContext({
     tables: {
       all() {
         looks += 1;
@@ -25,7 +25,7 @@ it('keeps its feeders where the tables could not be read, and leaves none behind
     },
     failed: (error: unknown) => failures.push(error),
     later: (work: () => unknown) => void work(),
-  } as unknown as Context;
+  });
   const ending = new AbortController();
   const feeding = runIndexPropagation(context, ending.signal);
   await vi.waitFor(() => expect(looks).toBeGreaterThan(4), { timeout: 20_000 });

@@ -1,7 +1,6 @@
 /** Global indexes that come to a table, and go, while two endpoints write to it. */
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { beginning } from '../../src/api/indexes/indexWork.ts';
-import type { Context } from '../../src/api/context.ts';
 import { deleteTable } from '../../src/api/operation/deleteTable.ts';
 import { describeTable } from '../../src/api/operation/describeTable.ts';
 import { Parameters } from '../../src/api/input/parameters.ts';
@@ -10,6 +9,7 @@ import type { Table } from '../../src/api/table/table.ts';
 import { tableDescription } from '../../src/api/tableDescription.ts';
 import { ask, startedEndpoint } from './startedEndpoint.ts';
 import type { StartedEndpoint } from './startedEndpoint.ts';
+import { stubContext } from './stubContext.ts';
 
 type Json = Readonly<Record<string, unknown>>;
 
@@ -31,7 +31,7 @@ it('keep their table from being deleted while they are made', async () => {
       update: (_: string, change: (table: Table) => Table) =>
         Promise.resolve(change(tableWith(phase))),
     };
-    const context = { tables, nowMs: () => nowMs, later: () => undefined } as unknown as Context;
+    const context = stubContext({ tables, nowMs: () => nowMs, later: () => undefined });
     const { TableDescription } = await deleteTable(
       new Parameters({ TableName: 'table' }),
       context,
@@ -52,7 +52,7 @@ it('are not described of a table that is being deleted, nor are local ones, but 
   const local = [{ name: 'by-n', id: 'l', projection: 'ALL', ...keys }] as const;
   const table: Table = { ...tableWith('gone'), local, status: 'DELETING' };
   const tables = { find: () => Promise.resolve(table) };
-  const context = { tables, nowMs: () => 0 } as unknown as Context;
+  const context = stubContext({ tables, nowMs: () => 0 });
   const indexesIn = (told: unknown): readonly string[] =>
     Object.keys(told as Json).filter((name) => name.endsWith('Indexes'));
 

@@ -1,10 +1,10 @@
 /** What an endpoint does for each table, round after round. */
 import { expect, it } from 'vitest';
-import type { Context } from '../../src/api/context.ts';
 import { forEachTable } from '../../src/api/jobs/tableRounds.ts';
 import { Events } from '../simulation/events.ts';
 import { ProcessLife } from '../simulation/processLife.ts';
 import { SeededRandom } from '../simulation/seededRandom.ts';
+import { stubContext } from './stubContext.ts';
 
 /** The tables whose work was begun in that time, and how much of it has failed. */
 async function turnsOf(
@@ -15,13 +15,13 @@ async function turnsOf(
   const clocks = { rate: 1, stoodStillUs: 0, setUs: 0 };
   const { clock } = new ProcessLife('here', events, new SeededRandom(1), clocks);
   const [turns, failures]: [string[], unknown[]] = [[], []];
-  const context = {
+  const context = stubContext({
     clock,
     tables: { all: async () => ids.map((id) => ({ id })) },
     failed: (error: unknown) => failures.push(error),
-  };
+  });
   const rounds = { pauseMs: 1_000, signal: new AbortController().signal };
-  void forEachTable(context as unknown as Context, rounds, async ({ id }) => {
+  void forEachTable(context, rounds, async ({ id }) => {
     turns.push(id);
     if (id === 'failing') throw new Error('away');
     if (id.startsWith('endless')) await new Promise(() => undefined);

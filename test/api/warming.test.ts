@@ -3,19 +3,19 @@ import { expect, it, onTestFinished } from 'vitest';
 import { SimulatedClock } from '../../bench/lessons/simulatedClock.ts';
 import { Meter } from '../../src/api/capacity/metering.ts';
 import { runWarming } from '../../src/api/capacity/warming.ts';
-import type { Context } from '../../src/api/context.ts';
 import type { Table } from '../../src/api/table/table.ts';
 import { warmOf } from '../../src/api/table/throughputLimits.ts';
 import { TableBuckets } from '../../src/services/admission/tableBuckets.ts';
 import { Tolls } from '../../src/services/admission/tolls.ts';
 import type { TollsOptions } from '../../src/services/admission/tolls.ts';
+import { stubContext } from './stubContext.ts';
 
 function endpointWith(isHeld: boolean, settings: Partial<Table> = {}) {
   const clock = new SimulatedClock();
   const server = new TableBuckets({ run: 'first', nowMs: clock.nowMs });
   const ask: TollsOptions['ask'] = (_, asked) => Promise.resolve(server.answer(asked));
   let table = { id: 't', name: 't', status: 'ACTIVE', global: [{ id: 'i' }], ...settings } as Table;
-  const context = {
+  const context = stubContext({
     clock,
     tolls: new Tolls({ clock, ask, router: 'r', isHeld, servers: ['n1'] }),
     items: { groupsOf: () => [1] },
@@ -23,7 +23,7 @@ function endpointWith(isHeld: boolean, settings: Partial<Table> = {}) {
       all: async () => [table],
       update: async (_: string, change: (before: Table) => Table) => (table = change(table)),
     },
-  } as unknown as Context;
+  });
   const ending = new AbortController();
   void runWarming(context, ending.signal);
   onTestFinished(() => ending.abort());
