@@ -1,6 +1,7 @@
 /**
- * Changes of the members: who proposes one, who hears of it, and how a new member
- * comes to count. Spec: specs/membership/Membership.tla, "Changes of the members".
+ * Membership changes: the leader proposes a new configuration, replicas announce the epoch that it
+ * opens, and the members of that epoch install it.
+ * Spec: specs/membership/Membership.tla.
  */
 import { hasLease, others, ownPromise, write } from '../replication/operators.ts';
 import type { Accept } from '../replication/state.ts';
@@ -10,9 +11,9 @@ import { keepsSpread } from './zones.ts';
 import type { ZoneOf } from './zones.ts';
 
 /**
- * The serving leader proposes the next members as the last entry of its epoch.
- * `args.epoch` is the epoch that the change was made for: a healer that looked at
- * an older one must look again. A change that would give one zone a quorum is refused.
+ * The serving leader proposes the next configuration as the last log entry of its epoch.
+ * `args.epoch` is the epoch for which the change was planned, so a caller that planned against an
+ * older configuration must plan again. A change that would give one zone a quorum is refused.
  */
 export function reconfigure(
   state: State,
@@ -32,8 +33,9 @@ export function reconfigure(
 }
 
 /**
- * Tells the members of this epoch how it began, with the log after `start`: not from slots that
- * were dropped, but always that it began.
+ * Sends the members of the current epoch its configuration, and the log from after `start` up to
+ * the entry that opened the epoch. Truncated slots cannot be sent, but an announcement without
+ * entries (`start === opened`) is always possible.
  */
 export function announce(state: State, args: { readonly start: number }): Step | undefined {
   if (state.epoch <= 1) return undefined;
@@ -52,9 +54,9 @@ export function announce(state: State, args: { readonly start: number }): Step |
 }
 
 /**
- * A member enters the epoch once it holds the whole chosen log: it must know the
- * slots before the copy to be chosen, and takes the rest from the copy. What it
- * knows beyond the copy is of a later epoch: this one is over.
+ * A member enters an announced epoch once it holds the whole chosen log: it must have committed the
+ * slots up to `start`, and takes the rest from the message. If it has committed beyond the end of
+ * the message, the announced epoch is already over and the message is ignored.
  */
 export function install(state: State, args: { readonly message: EpochMessage }): Step | undefined {
   const { epoch, members, start, entries } = args.message;

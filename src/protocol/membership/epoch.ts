@@ -1,6 +1,7 @@
 /**
- * Replication within an epoch: Replication's actions, for those that take part in
- * the epoch of the ballot. Spec: specs/membership/Membership.tla, "within an epoch".
+ * Replication within an epoch. These functions wrap the actions of src/protocol/replication, so
+ * that only the members of a ballot's epoch take part in that ballot.
+ * Spec: specs/membership/Membership.tla.
  */
 import * as append from '../replication/append.ts';
 import type { Ballot } from '../replication/ballot.ts';
@@ -23,7 +24,7 @@ import type {
 import { enter, open, serving, takes, within } from './operators.ts';
 import type { State, Step } from './state.ts';
 
-/** Asks for promises, in the epoch this replica is in. */
+/** Starts an election in this replica's current epoch. */
 export function startElection(state: State, args: { ballot: Ballot }): Step | undefined {
   if (!takes(state, args.ballot)) return undefined;
   return within(state, election.startElection(state, args));
@@ -34,7 +35,7 @@ export function promise(state: State, args: { message: Prepare; nowMs: number })
   return within(state, election.promise(state, args));
 }
 
-/** Counts a promise. A log that ends with the stop sign gets no barrier after it. */
+/** Counts a promise. If the inherited log ends the epoch, the new leader appends no no-op to it. */
 export function receivePromise(
   state: State,
   args: { message: PromiseMessage; nowMs: number },
@@ -47,7 +48,7 @@ export function join(state: State, args: { message: Join }): Step | undefined {
   return within(state, election.join(state, args));
 }
 
-/** The leader takes a write, unless its epoch ends. */
+/** The leader accepts a write, unless its log already ends with a reconfiguration. */
 export function put(state: State, args: calls.PutArgs): Step | undefined {
   if (!open(state)) return undefined;
   return within(state, calls.put(state, args));
@@ -63,9 +64,10 @@ export function receiveAccepted(state: State, args: { message: Accepted }): Step
 }
 
 /**
- * The leader shows what a quorum holds. It waits for all older leases first, unless
- * its log ends the epoch: then nobody serves in it any more. With the stop sign
- * chosen it enters the next epoch, and answers the writes that came before.
+ * The leader commits the slots that a quorum holds. It first waits for all older leases to expire,
+ * unless its log ends the epoch, because no leader serves in such an epoch. Once the
+ * reconfiguration is chosen, the leader enters the next epoch and replies to the writes that
+ * preceded it.
  */
 export function commit(state: State, args: { nowMs: number }): Step | undefined {
   const free: ReplicationState = open(state) ? state : { ...state, waits: [] };
@@ -81,14 +83,17 @@ export function commit(state: State, args: { nowMs: number }): Step | undefined 
   });
 }
 
-/** A member of the ballot learns what is chosen, the end of its epoch included. */
+/**
+ * A follower advances its commit index, and enters the next epoch if that commits a
+ * reconfiguration.
+ */
 export function learnCommit(state: State, args: { message: CommitMessage }): Step | undefined {
   if (!takes(state, args.message.ballot)) return undefined;
   const step = append.learnCommit(state, args);
   return step && learned(state, step);
 }
 
-/** Whether the last slot that a step shows as chosen is the stop sign. */
+/** Whether the last slot that a step commits is the reconfiguration that ends the current epoch. */
 function ended(state: State, { state: after }: ReplicationStep): boolean {
   const last = after.log.at(after.commit);
   return last.kind === 'reconfigure' && last.epoch === state.epoch;
@@ -106,7 +111,10 @@ function learned(state: State, step: ReplicationStep): Step {
   return { ...entered, outputs: [...step.outputs, ...entered.outputs] };
 }
 
-/** The answers to everything that waits: the stop sign comes after it, and is chosen. */
+/**
+ * Replies to all pending calls, whose slots precede the chosen reconfiguration. A failed condition
+ * is reported as `unknown`, because only a serving leader may report a failure.
+ */
 function answers({ waiting }: ReplicationState): readonly ReplicationOutput[] {
   const inOrder = [...waiting].sort((a, b) => a.slot - b.slot);
   return inOrder.map(({ call, ok, value }) => ({
@@ -133,7 +141,7 @@ export function receiveGrant(
   return within(state, lease.receiveGrant(state, args));
 }
 
-/** The serving leader answers from what it knows to be chosen. */
+/** The serving leader answers a read from its committed state. */
 export function strongRead(
   state: State,
   args: calls.ReadArgs & { nowMs: number },

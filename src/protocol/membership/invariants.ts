@@ -1,6 +1,6 @@
 /**
- * The invariants of specs/membership/Membership.tla as checks at run time, under the
- * spec's names, over all replicas of a group as an observer sees them.
+ * The invariants of specs/membership/Membership.tla as runtime checks, under the spec's names. Each
+ * one examines all replicas of a group at once.
  */
 import { sameCommand } from '../replication/commandLog.ts';
 import type { Command } from '../replication/commandLog.ts';
@@ -18,10 +18,13 @@ export interface Observed {
     readonly state: State;
     readonly alive: boolean;
     readonly nowMs: number;
-    /** The slots that it durably knows to be chosen. */
+    /**
+     * The durable commit index: the number of slots that the replica knows to be chosen after a
+     * crash.
+     */
     readonly kept: number;
   }[];
-  /** The commands in the order in which they were first seen. */
+  /** The linearization: all chosen commands, in the order in which they were first committed. */
   readonly lin: readonly Command[];
   /** The members of the first epoch. */
   readonly first: readonly string[];
@@ -39,7 +42,7 @@ function servingLeaders(group: Observed): readonly State[] {
 const every = (group: Observed, holds: (state: State) => boolean): boolean =>
   group.replicas.every(({ state }) => holds(state));
 
-/** The first `length` slots of a log are those of what was seen; dropped ones were. */
+/** Whether the first `length` slots of a log equal those of `lin`. Truncated slots are skipped. */
 function agrees({ log }: Image, lin: readonly Command[], length: number): boolean {
   if (length > log.length || length > lin.length) return false;
   for (let slot = log.base + 1; slot <= length; slot += 1) {
@@ -48,7 +51,7 @@ function agrees({ log }: Image, lin: readonly Command[], length: number): boolea
   return true;
 }
 
-/** The members of the epoch in which the last of these commands was chosen. */
+/** The members of the epoch in which the last command of `lin` was chosen. */
 function membersFor(lin: readonly Command[], first: readonly string[]): readonly string[] {
   for (let i = lin.length - 2; i >= 0; i -= 1) {
     const command = lin[i];
@@ -57,7 +60,7 @@ function membersFor(lin: readonly Command[], first: readonly string[]): readonly
   return first;
 }
 
-/** The members that chose the last slot that was seen, and durably hold all slots. */
+/** The members of the last chosen slot's epoch that hold every chosen slot durably. */
 function holders({ replicas, lin, first }: Observed): readonly string[] {
   const members = membersFor(lin, first);
   return replicas
@@ -71,15 +74,18 @@ function changes(commands: readonly Command[]): readonly number[] {
   return commands.flatMap((command, i) => (command.kind === 'reconfigure' ? [i + 1] : []));
 }
 
-/** Whether it takes part durably: one that would wait again after a crash would copy anew. */
+/**
+ * Whether the replica has durably entered an epoch. If not, it would copy the log again after a
+ * crash.
+ */
 function entered(state: State): boolean {
   return durable(state).promised.epoch > 0;
 }
 
 export const invariants: Readonly<Record<string, Invariant>> = {
-  /** Of all leaders of all epochs at most one serves. */
+  /** At most one leader serves, across all epochs. */
   OneServingLeaderInv: (group) => servingLeaders(group).length <= 1,
-  /** A serving leader knows everything that anybody has seen. */
+  /** A serving leader has committed every command that any replica has committed. */
   FreshLeaderInv: (group) =>
     servingLeaders(group).every((state) => state.commit >= group.lin.length),
   LogReplicaInv: (group) =>
@@ -87,11 +93,14 @@ export const invariants: Readonly<Record<string, Invariant>> = {
       group,
       ({ group: { id, storage }, phase }) => storage.includes(id) || phase === 'follower',
     ),
-  /** What a replica takes for chosen is what was seen, in the order it was seen. */
+  /** The committed slots of every replica are a prefix of the linearization. */
   AgreementInv: (group) => every(group, (state) => agrees(state, group.lin, state.commit)),
-  /** What was seen is held by a quorum of those that chose it. */
+  /** A quorum of the members that chose the last slot holds every chosen command durably. */
   DurableInv: (group) => isQuorum(holders(group).length, membersFor(group.lin, group.first).length),
-  /** Once a group has been spread, what was seen is held in two zones, by members that chose it. */
+  /**
+   * Once a group has had a configuration in which no zone holds a quorum, the members that hold
+   * every chosen command span at least two zones.
+   */
   TwoZonesInv: (group) => {
     const { lin, first, zoneOf } = group;
     const later = lin
@@ -100,31 +109,31 @@ export const invariants: Readonly<Record<string, Invariant>> = {
     const wasSpread = [first, ...later].some((members) => spread(members, zoneOf));
     return !wasSpread || new Set(holders(group).map(zoneOf)).size >= 2;
   },
-  /** Logs of one ballot are one log, each as far as it goes. */
+  /** Of two logs with the same ballot, one is a prefix of the other. */
   OneLogInv: ({ replicas }) =>
     replicas.every(({ state }, i) =>
       replicas.slice(i + 1).every((other) => agreeing(state, other.state)),
     ),
-  /** An epoch ends with its change: nothing in a log of it follows that. */
+  /** A reconfiguration is the last log entry of its epoch. */
   LastEntryInv: (group) =>
     every(group, ({ epoch, log, opened }) => {
       const slots = changes(log.slice(log.base + 1)).map((slot) => log.base + slot);
       return epoch === 0 || slots.every((slot) => slot <= opened || slot === log.length);
     }),
-  /** A replica promises and holds ballots of the epoch it is in, no other. */
+  /** A replica's promise and log ballot belong to its current epoch. */
   SealedInv: (group) =>
     every(
       group,
       ({ epoch, promised, logBallot }) => promised.epoch === epoch && logBallot.epoch === epoch,
     ),
-  /** Who takes part in no epoch answers nothing. */
+  /** A replica that is not a member of its epoch has promised no leader's ballot. */
   RetiredInv: (group) =>
     every(
       group,
       ({ group: { id, members }, epoch, promised }) =>
         members.includes(id) || promised.round === base(epoch).round,
     ),
-  /** Who takes part in an epoch holds all that was chosen before it. */
+  /** A replica in an epoch holds everything that was chosen before that epoch. */
   CaughtUpInv: (group) =>
     every(group, (state) => {
       const { epoch, opened, log } = state;
@@ -133,17 +142,17 @@ export const invariants: Readonly<Record<string, Invariant>> = {
       const ends = changes(before).length;
       return agrees(state, group.lin, opened) && (epoch === 0 || ends === epoch - 1);
     }),
-  /** A replica drops only what it has kept, and keeps only what it knows. */
+  /** Truncated slots <= durable commit index <= commit index. */
   DroppedInv: ({ replicas }) =>
     replicas.every(({ state, kept }) => state.log.base <= kept && kept <= state.commit),
-  /** No member of an epoch needs a slot that a fellow member has dropped. */
+  /** No member of an epoch needs a slot that another member has truncated. */
   NeededInv: ({ replicas }) =>
     replicas.every(({ state: { log, group } }) =>
       replicas
         .filter(({ state }) => group.members.includes(state.group.id) && entered(state))
         .every(({ kept }) => log.base <= kept),
     ),
-  /** A change replaces one member of the configuration it was made for. */
+  /** A reconfiguration removes at most one member. */
   OneByOneInv: ({ lin, first }) =>
     changes(lin).every((slot) => {
       const before = membersFor(lin.slice(0, slot), first);

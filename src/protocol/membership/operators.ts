@@ -1,6 +1,6 @@
 /**
- * The operators of specs/membership/Membership.tla over one replica's state, and how
- * a replica enters an epoch. Composition with src/protocol/replication: see state.ts.
+ * The operators of specs/membership/Membership.tla over one replica's state, under the spec's
+ * names. state.ts describes how this module builds on src/protocol/replication.
  */
 import type { Ballot } from '../replication/ballot.ts';
 import type { CommandLog } from '../replication/commandLog.ts';
@@ -9,29 +9,38 @@ import type * as replication from '../replication/state.ts';
 import { base } from './state.ts';
 import type { Opening, State, Step } from './state.ts';
 
-/** Whether something may still be proposed in this epoch, and be served. */
+/**
+ * Whether the epoch is still open for proposals and reads: the log does not end with its
+ * reconfiguration.
+ */
 export function open(state: State): boolean {
   return !state.log.endsEpoch(state.epoch);
 }
 
-/** A leader whose own entries are chosen and whose older leases are over. */
+/**
+ * Whether this replica is a leader that has committed its barrier and outwaited all older leases.
+ */
 export function settled(state: State, nowMs: number): boolean {
   return state.phase === 'leader' && waited(state, nowMs) && state.commit >= state.barrier;
 }
 
-/** Whether this replica may answer from its own state: not once its epoch ends. */
+/**
+ * Whether this replica may answer reads from its own state. A leader stops serving as soon as its
+ * log ends the epoch.
+ */
 export function serving(state: State, nowMs: number): boolean {
   return settled(state, nowMs) && hasLease(state, nowMs) && open(state);
 }
 
-/** Whether this replica takes part in the epoch of a ballot. */
+/** Whether this replica takes part in a ballot: it is a member of the ballot's epoch. */
 export function takes(state: State, ballot: Ballot): boolean {
   return ballot.epoch === state.epoch && state.group.members.includes(state.group.id);
 }
 
 /**
- * An action of Replication: it changes nothing of the epoch. Every action of a member comes by here,
- * so the fields are written out: copied by `...` they cost twenty times as much.
+ * Lifts a step of Replication to a step of Membership that stays within the current epoch. Every
+ * action of a member passes through here, so the fields are listed explicitly: copying them with
+ * `...` is twenty times slower.
  */
 export function within(state: State, step: replication.Step): Step;
 export function within(state: State, step: replication.Step | undefined): Step | undefined;
@@ -62,9 +71,9 @@ export function within(state: State, step: replication.Step | undefined): Step |
 }
 
 /**
- * Enters an epoch with this log, chosen whole, in one durable write. Its least
- * ballot is promised, so that nothing of an older epoch is answered any more; the
- * grants given there are forgotten, since nobody serves in it any more.
+ * Enters an epoch in one durable write, with a log that is entirely chosen. The replica promises
+ * the epoch's lowest ballot, so that it ignores all messages of older epochs. It forgets the leases
+ * that it granted in those epochs, because no leader serves in them any more.
  */
 export function enter(state: State, next: Opening, log: CommandLog): Step {
   const { epoch, members, storage, opened } = next;

@@ -1,5 +1,5 @@
 /**
- * A replica comes back after a crash, in the epoch that its durable promise names.
+ * Crash recovery: a replica restarts in the epoch of its durable promise.
  * Spec: specs/membership/Membership.tla, `Crash` and `Restart`.
  */
 import * as recovery from '../replication/recovery.ts';
@@ -8,18 +8,22 @@ import type { Configuration, Identity, Opening, Step } from './state.ts';
 
 export interface RestartArgs {
   readonly identity: Identity;
-  /** The configuration of the first epoch, or the newest that was stored when slots were dropped. */
+  /**
+   * The configuration of the first epoch, or the latest one that was stored when the log was
+   * truncated.
+   */
   readonly first: Configuration & { readonly opened?: number };
   readonly image: Image;
-  /** The slots that are durably known to be chosen. */
+  /** The durable commit index: the number of slots that are durably known to be chosen. */
   readonly kept: number;
   readonly nowMs: number;
 }
 
 /**
- * Starts from what was durable; the configuration is read off the log. Who is in an epoch knows
- * what came before it to be chosen, and applies what was not kept of that. A replica that waits to
- * become a member goes on waiting, with what it has copied: its items hold all of that.
+ * Restarts from the durable state, and reads the configuration from the log. All slots before the
+ * replica's epoch are chosen, so it applies those of them that lie beyond `kept`. A replica that is
+ * not a member yet keeps waiting with the log that it has copied, which its item store already
+ * reflects.
  */
 export function restart({ identity, first, image, kept, nowMs }: RestartArgs): Step {
   const { log, promised } = image;
@@ -27,8 +31,8 @@ export function restart({ identity, first, image, kept, nowMs }: RestartArgs): S
   const { opened, members, storage } = configurationOf(image, first);
   const waits = epoch === 0;
   if (!waits && (kept < log.base || kept > log.length)) {
-    const held = `a log of the slots ${log.base + 1} to ${log.length}`;
-    throw new Error(`membership: ${kept} slots of ${identity.id} were kept, beside ${held}`);
+    const held = `its log holds slots ${log.base + 1} to ${log.length}`;
+    throw new Error(`membership: ${identity.id} committed ${kept} slots, but ${held}`);
   }
   const known = waits ? log.length : Math.max(kept, opened);
   const { id, leaseMs, driftMs } = identity;
@@ -48,7 +52,7 @@ function configurationOf({ promised, log }: Image, first: RestartArgs['first']):
     return { ...command, epoch: promised.epoch, opened: slot };
   }
   if (first.epoch !== promised.epoch) {
-    throw new Error(`membership: the log does not tell the members of epoch ${promised.epoch}`);
+    throw new Error(`membership: the log lacks the members of epoch ${promised.epoch}`);
   }
   return { ...first, opened: first.opened ?? 0 };
 }

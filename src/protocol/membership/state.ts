@@ -1,50 +1,53 @@
 /**
- * What one replica knows of its group across changes of the members. Spec:
- * specs/membership/Membership.tla; the fields are its variables, for one replica.
+ * The state of one replica across membership changes.
+ * Spec: specs/membership/Membership.tla; the fields are its variables, for one replica.
  *
- * A service runs this module and src/protocol/replication together. The state is
- * Replication's (log, ballots, lease) and two fields more; `members` and `storage`
- * are those of `group`. The actions here are Replication's with the guards of the
- * epoch before them, and the changes of the members: take them for whatever they
- * name. What they do not name (resend, persisted, reply, eventualRead, relinquish,
- * receiveRelinquish) concerns one epoch alone: call Replication's through `within`.
+ * This module extends src/protocol/replication. The state is Replication's (log, ballots, lease)
+ * plus `epoch` and `opened`; the current members are in `group`. The actions here are the
+ * membership changes, and Replication's actions with an added epoch guard. Where both modules
+ * define an action, call the one here. The others (resend, persisted, reply, eventualRead,
+ * relinquish, receiveRelinquish) never involve another epoch: call Replication's, and carry `epoch`
+ * and `opened` over unchanged.
  *
- * Whoever hears of an older epoch than its own answers with `announce`, from where the
- * asker says it holds the chosen log; a new member copies that before it is proposed, so
- * that `start` is close to the end. Who is left out is told by the control plane.
+ * A replica that receives a message of an older epoch responds with `announce`, starting where the
+ * sender's chosen log ends. A new member copies the log before it is proposed, so that `start` is
+ * close to the end. A removed member is notified by the control plane.
  *
- * The configuration is durable because it stands in the log: `promised` tells the
- * epoch, and the stop sign of the one before tells its members and its first slot.
- * So an fsync makes both durable or neither, and a crash before it forgets both.
+ * The configuration is durable because it is stored in the log: `promised` gives the epoch, and the
+ * reconfiguration that ended the previous epoch gives its members and its first slot. One fsync
+ * therefore makes both durable, and a crash before it loses both.
  */
 import type { Ballot, ReplicaId } from '../replication/ballot.ts';
 import type { Command } from '../replication/commandLog.ts';
 import type * as replication from '../replication/state.ts';
 import { init as initReplication } from '../replication/state.ts';
 
-/** The members of an epoch, and those of them that apply the log and may lead. */
+/** The members of an epoch. `storage` lists those that apply the log and may lead. */
 export interface Configuration {
-  /** 0: in no epoch yet, as a replica that waits to be a member. */
+  /** 0 for a replica that is waiting to become a member, and is in no epoch yet. */
   readonly epoch: number;
   readonly members: readonly ReplicaId[];
   readonly storage: readonly ReplicaId[];
 }
 
-/** A configuration, and the slot of the change that began its epoch; 0 for the first. */
+/**
+ * A configuration, with the slot of the reconfiguration that opened its epoch (0 in the first
+ * epoch).
+ */
 export interface Opening extends Configuration {
   readonly opened: number;
 }
 
 export interface State extends replication.State {
   readonly epoch: number;
-  /** The slot of the change that began the epoch; 0 for the first. */
+  /** The slot of the reconfiguration that opened the epoch; 0 in the first epoch. */
   readonly opened: number;
 }
 
-/** How an epoch began, for a member that is not in it yet. */
+/** Announces an epoch to a member that has not entered it yet. */
 export interface EpochMessage extends Configuration {
   readonly type: 'epoch';
-  /** The receiver must know these slots to be chosen; `entries` are those after them. */
+  /** The receiver must have committed the slots up to this one; `entries` follow it. */
   readonly start: number;
   readonly entries: readonly Command[];
 }
@@ -60,23 +63,27 @@ export interface Step {
   readonly outputs: readonly Output[];
 }
 
-/** What a replica is given once and keeps. */
+/** The settings of a replica that stay the same in every epoch. */
 export interface Identity {
   readonly id: ReplicaId;
-  /** 0 switches leases off. */
+  /** 0 disables leases. */
   readonly leaseMs: number;
   readonly driftMs: number;
 }
 
-/** The least ballot of an epoch: nobody leads under it. */
+/** The lowest ballot of an epoch. No replica leads under it. */
 export function base(epoch: number): Ballot {
   return { epoch, round: 0, replica: '' };
 }
 
-/** A replica of a new group, or one that waits to become a member. */
+/**
+ * The initial state of a member of a new group or, without `first`, of a replica that waits to
+ * join.
+ */
 export function init(identity: Identity, first?: Configuration): State {
   const { epoch, members, storage } = first ?? { epoch: 0, members: [], storage: [] };
-  // Written out: an object that is copied by `...` and given more fields shares its shape with none.
+  // The fields are listed explicitly: an object that is copied with `...` and then extended gets a
+  // hidden class of its own in V8, which slows down access.
   const { id, leaseMs, driftMs } = identity;
   const state = initReplication({ id, members, storage, leaseMs, driftMs });
   return { ...state, promised: base(epoch), logBallot: base(epoch), epoch, opened: 0 };

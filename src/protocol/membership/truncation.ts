@@ -1,15 +1,14 @@
 /**
- * Logs without their first slots: who may drop them, and how a replica that is in no epoch
- * takes up behind them. Spec: specs/membership/Membership.tla, "Truncation"; `first[r]` there
- * is `log.base` here.
+ * Log truncation, and how a joining replica copies a truncated log.
+ * Spec: specs/membership/Membership.tla, where `first[r]` is `log.base` here.
  *
- * What is checked here is what one replica sees of itself. That a dropped slot is archived, that
- * the items hold it durably (`kept`) and that every member of the epoch has kept as much are the
- * service's to know: it hands in a `through` that is no more than the least of these.
+ * These functions check only the replica's own state. The caller must ensure that a truncated slot
+ * is archived, is durable in the item store (`kept`), and is durably committed by every member of
+ * the epoch: it passes a `through` that does not exceed the minimum of these.
  *
- * The leader collects each member's progress (`kept`) and announces the minimum, called the
- * _floor_. Progress only grows, so delayed announcements are safe. The spec keeps logs whole and
- * merely counts dropped slots, which leaves its log invariants unchanged.
+ * The leader collects each member's durable commit index (`kept`) and announces the minimum, called
+ * the _floor_. These indexes only grow, so delayed announcements are safe. The spec keeps logs
+ * whole and merely counts truncated slots, which leaves its log invariants unchanged.
  *
  * A new replica copies the remaining log as well as the items; TLC shows that otherwise it cannot
  * update a lagging member. After a crash, the commit index never exceeds what the durable log
@@ -23,8 +22,8 @@ import { enter, within } from './operators.ts';
 import type { Opening, State, Step } from './state.ts';
 
 /**
- * A member drops the slots up to `through`. Nothing waits for it to be durable: a crash that
- * forgets it brings back what was there.
+ * A member drops the slots up to `through`. The truncation need not be durable: if a crash undoes
+ * it, the old slots simply reappear.
  */
 export function truncate(state: State, args: { readonly through: number }): Step | undefined {
   const { log, group } = state;
@@ -34,17 +33,20 @@ export function truncate(state: State, args: { readonly through: number }): Step
 }
 
 export interface CopyArgs {
-  /** The slots that the other one has dropped; `entries` are those after them. */
+  /** The number of slots that the source has truncated; `entries` follow them. */
   readonly start: number;
   readonly entries: readonly Command[];
   readonly from: Opening;
 }
 
 /**
- * A replica that is in no epoch takes over what another one knows to be chosen: the slots that
- * that one still has, which a fellow member may need, and what came before them as its items, or
- * nothing where it keeps the log alone. Its items hold all of it durably by now. `from` is the
- * epoch of that other one: where the copy reaches into it, a member of it enters it at once.
+ * A replica that is in no epoch yet adopts the chosen log of a source replica. It takes all slots
+ * that the source still has, because another member may need them later. The earlier slots arrive
+ * as a snapshot of the items, which a log replica does without. The caller must already have stored
+ * all of this durably in the item store.
+ *
+ * `from` is the source's epoch. If the copy reaches the start of that epoch and this replica is one
+ * of its members, the replica enters the epoch at once.
  */
 export function copy(state: State, args: CopyArgs): Step | undefined {
   const { start, entries, from } = args;

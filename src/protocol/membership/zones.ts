@@ -1,7 +1,7 @@
 /**
- * Where members may be placed so that every quorum spans two zones. Quorums count members only;
- * the placement is what makes a chosen write survive the loss of a zone. Spec:
- * specs/membership/Membership.tla, `Spread` and `KeepsSpread`.
+ * The placement rule that makes every quorum span two zones. Quorums count members, not zones, so
+ * it is the placement that lets a chosen write survive the loss of a zone.
+ * Spec: specs/membership/Membership.tla, `Spread` and `KeepsSpread`.
  */
 import { isQuorum } from '../replication/operators.ts';
 
@@ -13,7 +13,10 @@ export function spread(members: readonly string[], zoneOf: ZoneOf): boolean {
   return zones.every((zone) => !isQuorum(zones.filter((z) => z === zone).length, zones.length));
 }
 
-/** A group that is spread must stay so. Any other may change freely, so that it can still heal. */
+/**
+ * A group that is spread must stay spread. Any other group may change freely, so that it can still
+ * heal.
+ */
 export function keepsSpread(
   before: readonly string[],
   after: readonly string[],

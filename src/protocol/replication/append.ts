@@ -1,13 +1,17 @@
 /**
- * Replication of the leader's log to the members that joined its ballot.
- * Spec: specs/replication/Replication.tla, "Replication".
+ * Log replication (Paxos phase 2): the leader sends its log to the members that have joined its
+ * ballot, and commits the slots that a quorum holds.
+ * Spec: specs/replication/Replication.tla.
  */
 import { sameBallot } from './ballot.ts';
 import { acceptedMessage, promisedDurably } from './election.ts';
 import { chosen, others, owns, progressed, waited, write } from './operators.ts';
 import type { Accept, Accepted, CommitMessage, SendOutput, State, Step } from './state.ts';
 
-/** Accepts the ballot's next slot, in order only; answers again for one it holds. */
+/**
+ * A follower appends the next slot, strictly in order, and acknowledges it once it is durable. For
+ * a slot that it already holds, it repeats the acknowledgement.
+ */
 export function accept(state: State, args: { message: Accept }): Step | undefined {
   const { ballot, slot, command } = args.message;
   if (owns(state, ballot)) return undefined;
@@ -22,7 +26,7 @@ export function accept(state: State, args: { message: Accept }): Step | undefine
   return write(state, { log: state.log.append(command) }, [accepted]);
 }
 
-/** The leader learns how far a member holds its log. */
+/** The leader records how much of its log a member holds durably. */
 export function receiveAccepted(state: State, args: { message: Accepted }): Step | undefined {
   const { ballot, from, length } = args.message;
   if (state.phase !== 'leader' || !sameBallot(ballot, state.ballot)) return undefined;
@@ -32,8 +36,9 @@ export function receiveAccepted(state: State, args: { message: Accepted }): Step
 }
 
 /**
- * The leader shows what a quorum holds durably, its barrier included: not
- * before every older lease has run out, since their leaders do not know of it.
+ * The leader commits the slots that a quorum holds durably, provided that they include its barrier.
+ * It first waits for every older lease to expire, because an old leader could still serve reads
+ * that lack these slots.
  */
 export function commit(state: State, args: { nowMs: number }): Step | undefined {
   if (state.phase !== 'leader') return undefined;
@@ -56,7 +61,7 @@ function learned(state: State, slot: number): Step {
   };
 }
 
-/** A member of the ballot learns what is chosen. */
+/** A follower advances its commit index to the one that its leader announced. */
 export function learnCommit(state: State, args: { message: CommitMessage }): Step | undefined {
   const { ballot, slot } = args.message;
   if (owns(state, ballot) || !sameBallot(state.logBallot, ballot)) return undefined;
@@ -65,8 +70,9 @@ export function learnCommit(state: State, args: { message: CommitMessage }): Ste
 }
 
 /**
- * Sends again what may be lost: asks who has not joined, brings the rest up to date. At most
- * `slotsMax` slots a member: what is not sent may as well be lost again.
+ * Retransmits messages that may have been lost: `prepare` to members that have not joined the
+ * ballot, missing slots to the others, and the commit index to all. Each member gets at most
+ * `slotsMax` slots; omitting the rest is safe because it is indistinguishable from message loss.
  */
 export function resend(state: State, args: { readonly slotsMax?: number } = {}): Step | undefined {
   const { slotsMax = Infinity } = args;
@@ -82,10 +88,10 @@ export function resend(state: State, args: { readonly slotsMax?: number } = {}):
       message: { type: 'prepare', ballot, commit: state.commit },
     });
   }
-  const held = joined.map((member) => state.acked[member] ?? 0);
-  // What was dropped every member holds, whatever it has told.
+  const ackedLengths = joined.map((member) => state.acked[member] ?? 0);
+  // Every member holds the truncated slots, even if it has not acknowledged them to this leader.
   const first = Math.max(
-    joined.length === 0 ? state.log.length : Math.min(...held),
+    joined.length === 0 ? state.log.length : Math.min(...ackedLengths),
     state.log.base,
   );
   for (let slot = first + 1; slot <= state.log.length; slot += 1) {
@@ -104,7 +110,7 @@ export function resend(state: State, args: { readonly slotsMax?: number } = {}):
   return { state, outputs };
 }
 
-/** The fsync of the oldest writes has finished: what waited for them goes out. */
+/** The fsync of the oldest `writes` writes has finished: sends the messages that waited for it. */
 export function persisted(state: State, args: { writes: number }): Step | undefined {
   const { writes } = args;
   if (writes < 1 || writes > state.unsynced.length) return undefined;

@@ -11,7 +11,7 @@ export interface Ballot {
   readonly replica: ReplicaId;
 }
 
-/** Below every ballot anybody can lead under; `0` in the spec. */
+/** Lower than every ballot that a replica can lead under; `0` in the spec. */
 export const noBallot: Ballot = Object.freeze({ epoch: 0, round: 0, replica: '' });
 
 /** Negative, zero or positive as a is below, equal to or above b. */

@@ -1,11 +1,13 @@
 /**
- * Client calls. A condition is evaluated on pending writes, so that writes can
- * be pipelined; one that fails is a strong read of pending state. Requests may
- * arrive again, and late: no write stands in the log twice.
- * Spec: specs/replication/Replication.tla, "Clients".
+ * Client reads and writes.
+ * Spec: specs/replication/Replication.tla.
  *
- * `applied` reads the applied store: the value of a key after the commands up
- * to `commit`, or null. The driver applies before it lets a step read.
+ * A condition is evaluated on the whole log, including uncommitted writes, so that writes can be
+ * pipelined. A failed condition is therefore a strong read of uncommitted state. Requests may be
+ * duplicated and delayed, but no write is logged twice.
+ *
+ * `applied` reads the item store: it returns the value of a key after the commands up to `commit`,
+ * or null. The driver must apply committed commands before it runs a step that reads.
  */
 import type { KeyValue } from './commandLog.ts';
 import { isStorage, others, ownPromise, progressed, serving, valueAt, write } from './operators.ts';
@@ -13,23 +15,25 @@ import type { Accept, State, Step, Waiting } from './state.ts';
 
 export type Applied = (key: string) => string | null;
 
-/** The writes of the log by their calls: the last ones, as many as are remembered. */
+/** The deduplication table: maps the IDs of the most recent writes in the log to their slots. */
 export interface KnownCalls {
   slotOf(call: string): number | undefined;
-  /** Of the slots up to this one the calls may be forgotten. */
+  /** The IDs of the writes up to this slot may have been evicted. */
   readonly forgotten: number;
 }
 
 export interface Decided {
   readonly value: string | null;
-  /** What the call is told once the write is chosen. */
+  /** The value to return to the client once the write is chosen. */
   readonly answer: string | null;
+  /** Further keys to write atomically. */
   readonly also?: readonly KeyValue[] | undefined;
 }
 
 /**
- * What a write makes of the value that is seen, null for none; undefined: it refuses. It follows from
- * that value, its own slot and other values of the group alone, which `look` gives.
+ * Computes a write from the key's current value (null if absent), or returns undefined to reject
+ * it. The result may depend only on that value, the write's slot, and other keys of the group,
+ * which the third argument reads.
  */
 export type Decide = (
   seen: string | null,
@@ -38,15 +42,15 @@ export type Decide = (
 ) => Decided | undefined;
 
 interface Given {
-  /** null deletes. */
+  /** The new value; null deletes the key. */
   readonly value: string | null;
-  /** The value that the key must have, null for none. */
+  /** The value that the key must have; null if it must be absent. */
   readonly condition?: { readonly expected: string | null };
 }
 
 export interface Decides {
   readonly decide: Decide;
-  /** It does the same whatever is seen: nobody has to look. */
+  /** True if `decide` ignores the key's current value, so that the leader need not read it. */
   readonly isPlain?: boolean;
 }
 
@@ -58,13 +62,13 @@ interface PutCall {
   readonly applied: Applied;
   readonly known: KnownCalls;
   /**
-   * So many slots were chosen, or more, when the call was made; undefined where nobody can tell:
-   * such a request never expires.
+   * A lower bound on the number of slots that were chosen when the client made the call. Undefined
+   * if that is unknown, in which case the request never expires.
    */
   readonly since?: number;
 }
 
-/** A value with a condition, or without one, is a case of a decision. */
+/** Expresses a literal write, with or without a condition, as a `Decide` function. */
 function decideOf(args: PutArgs): Decide {
   if ('decide' in args) return args.decide;
   const { value, condition } = args;
@@ -74,8 +78,9 @@ function decideOf(args: PutArgs): Decide {
 }
 
 /**
- * The leader takes a write, and sends it to the members while its own fsync runs. What stands in
- * the log is not written again, nor what may stand where its call is forgotten.
+ * The leader appends a write, and sends it to the other members in parallel with its own fsync. The
+ * action is disabled for a duplicate of a logged write (see `recognize`), and for a request so old
+ * that the deduplication table may have evicted it.
  */
 export function put(state: State, args: PutArgs): Step | undefined {
   if (state.phase !== 'leader') return undefined;
@@ -103,7 +108,7 @@ export function put(state: State, args: PutArgs): Step | undefined {
   );
 }
 
-/** The write stands in the leader's log: it is answered as that one. */
+/** Handles a retry of a write that is already in the leader's log: it gets that entry's outcome. */
 export function recognize(
   state: State,
   args: { readonly call: string; readonly known: KnownCalls },
@@ -119,8 +124,8 @@ export function recognize(
 }
 
 /**
- * Answers a write once its slot is chosen, in slot order; a failed condition
- * under the lease only, since a newer leader may know better.
+ * Replies to a write once its slot is chosen, in slot order. A failed condition is reported only
+ * while the leader holds the lease, because a newer leader may have changed the value.
  */
 export function reply(state: State, args: { call: string; nowMs: number }): Step | undefined {
   const answer = state.waiting.find((waiting) => waiting.call === args.call);
@@ -147,13 +152,13 @@ export interface ReadArgs {
   readonly applied: Applied;
 }
 
-/** The serving leader answers from what it knows to be chosen. */
+/** The serving leader answers a read from its committed state. */
 export function strongRead(state: State, args: ReadArgs & { nowMs: number }): Step | undefined {
   if (!serving(state, args.nowMs)) return undefined;
   return read(state, args);
 }
 
-/** Any storage replica answers from what it knows to be chosen. */
+/** Any storage replica answers an eventually consistent read from its committed state. */
 export function eventualRead(state: State, args: ReadArgs): Step | undefined {
   if (!isStorage(state)) return undefined;
   return read(state, args);

@@ -1,11 +1,11 @@
 /**
- * An immutable sequence of commands, one a slot, slots counted from 1. An
- * append costs O(1): logs that grew from one another share their storage, and
- * only an append to a log that is not the longest of them copies it. A log may
- * be without its first slots; which may go is decided elsewhere.
+ * The replicated log: an immutable sequence of commands, one per slot, with slots counted from 1.
+ * An append costs O(1), because a log shares its array with the log that it was appended to. Only
+ * an append to a log that is not the longest on its array makes a copy. A prefix of the log may be
+ * truncated; src/protocol/membership/truncation.ts decides when.
  * Spec: `log[r]` of specs/replication/Replication.tla.
  */
-/** What a write does to one key; null deletes. */
+/** A write to one key; a null value deletes the key. */
 export interface KeyValue {
   readonly key: string;
   readonly value: string | null;
@@ -13,26 +13,30 @@ export interface KeyValue {
 
 export interface Write {
   readonly kind: 'write';
+  /** The ID of the client's call (its idempotency token), which retries share. */
   readonly call: string;
   readonly key: string;
   /** The new value; null deletes. */
   readonly value: string | null;
-  /** Written with it, or not at all, and after it. */
+  /** Further keys that are written atomically with `key`, and applied after it. */
   readonly also?: readonly KeyValue[];
 }
 
-/** A new leader's barrier: it changes nothing, and shows what came before. */
+/** A new leader's barrier. It changes nothing, but committing it commits the inherited entries. */
 export interface Noop {
   readonly kind: 'noop';
 }
 
-/** The stop sign of an epoch: its last entry, and the members of the next. */
+/**
+ * A membership change. It is the last entry of its epoch (the "stop sign" of Stoppable Paxos), and
+ * names the members of the next.
+ */
 export interface Reconfigure {
   readonly kind: 'reconfigure';
-  /** The epoch that it ends. */
+  /** The epoch that this entry ends. */
   readonly epoch: number;
   readonly members: readonly string[];
-  /** Those of them that apply the log and may lead. */
+  /** The members that apply the log and may lead. */
   readonly storage: readonly string[];
 }
 
@@ -40,7 +44,7 @@ export type Command = Write | Noop | Reconfigure;
 
 export const noop: Noop = Object.freeze({ kind: 'noop' });
 
-/** What a command leaves under a key; undefined: it does not write it. */
+/** The value that a command writes to a key, or undefined if it does not write that key. */
 export function valueIn(command: Command, key: string): string | null | undefined {
   if (command.kind !== 'write') return undefined;
   const other = command.also?.findLast((each) => each.key === key);
@@ -48,7 +52,7 @@ export function valueIn(command: Command, key: string): string | null | undefine
   return command.key === key ? command.value : undefined;
 }
 
-/** Whether two commands are the same one. */
+/** Whether two commands are equal. */
 export function sameCommand(a: Command | undefined, b: Command | undefined): boolean {
   if (a === undefined || b === undefined) return a === b;
   if (a.kind === 'noop' || b.kind === 'noop') return a.kind === b.kind;
@@ -74,9 +78,9 @@ function sameChange(a: Command, b: Command): boolean {
 
 export class CommandLog {
   static readonly empty = new CommandLog([], 0, 0);
-  /** All slots count, those that were dropped too. */
+  /** The last slot; truncated slots are counted too. */
   readonly length: number;
-  /** The slots 1 to `base` were dropped: they are chosen, archived and applied. */
+  /** Slots 1 to `base` were truncated: they are chosen, archived and applied. */
   readonly base: number;
   readonly #shared: Command[];
 
@@ -86,13 +90,13 @@ export class CommandLog {
     this.length = length;
   }
 
-  /** These commands, in the slots after `base`. */
+  /** Creates a log with these commands in the slots after `base`. */
   static of(commands: readonly Command[], base = 0): CommandLog {
     if (commands.length === 0 && base === 0) return CommandLog.empty;
     return new CommandLog([...commands], base, base + commands.length);
   }
 
-  /** The command of a slot, 1 to length; throws RangeError for one that was dropped. */
+  /** The command in a slot. Throws RangeError if the slot was truncated or is beyond the end. */
   at(slot: number): Command {
     const command = slot <= this.length ? this.#shared[slot - 1 - this.base] : undefined;
     if (command === undefined) {
@@ -109,18 +113,21 @@ export class CommandLog {
     return new CommandLog(shared, this.base, this.length + 1);
   }
 
-  /** Whether it grew from another one: true is certain, false is not. */
+  /** A cheap test of whether `other` is a prefix of this log. It may give false negatives. */
   extends(other: CommandLog): boolean {
     return this.#shared === other.#shared && this.length >= other.length;
   }
 
-  /** Whether it ends with the stop sign of this epoch; a stop sign that was dropped is of an older one. */
+  /**
+   * Whether the last entry is the reconfiguration that ends this epoch. A truncated reconfiguration
+   * always belongs to an older epoch.
+   */
   endsEpoch(epoch: number): boolean {
     const last = this.length > this.base ? this.at(this.length) : noop;
     return last.kind === 'reconfigure' && last.epoch === epoch;
   }
 
-  /** The commands of slots first to last; throws RangeError where one of them was dropped. */
+  /** The commands in slots `first` to `last`, inclusive. Throws RangeError if any was truncated. */
   slice(first: number, last: number = this.length): readonly Command[] {
     const end = Math.min(last, this.length);
     if (first <= this.base && first <= end) throw new RangeError(`slot ${first} was dropped`);
@@ -128,8 +135,8 @@ export class CommandLog {
   }
 
   /**
-   * The first `length` slots, and then these commands; those of them that stand in dropped slots
-   * are passed over, since they are the same.
+   * Keeps the first `length` slots and replaces the rest with `commands`. Commands that fall into
+   * truncated slots are skipped, because those slots are chosen and cannot differ.
    */
   replaceAfter(length: number, commands: readonly Command[]): CommandLog {
     const dropped = Math.max(0, this.base - length);
@@ -138,7 +145,7 @@ export class CommandLog {
     return CommandLog.of([...kept, ...commands.slice(dropped)], this.base);
   }
 
-  /** The same log without the slots up to `base`. */
+  /** Returns this log without the slots up to `base`. */
   truncate(base: number): CommandLog {
     if (base > this.length) throw new RangeError(`no slot ${base} in a log of ${this.length}`);
     return base <= this.base ? this : CommandLog.of(this.slice(base + 1), base);

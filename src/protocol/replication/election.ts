@@ -1,10 +1,11 @@
 /**
- * Elections: how a storage replica becomes the leader of a ballot, and how the
- * members join it. Spec: specs/replication/Replication.tla, "Elections".
+ * Leader election (Paxos phase 1): how a storage replica becomes the leader of a ballot, and how
+ * the members join that ballot.
+ * Spec: specs/replication/Replication.tla.
  *
- * A leader inherits the best log whole, and a member joins by replacing its
- * whole unchosen suffix in one durable step. What is inherited or joined slot
- * by slot can keep a conditional write and lose what it was evaluated on.
+ * A leader inherits the best log as a whole, and a member joins by replacing its entire unchosen
+ * suffix in one durable step. Merging logs slot by slot could keep a conditional write but lose the
+ * write on which its condition was evaluated.
  */
 import type { Ballot } from './ballot.ts';
 import { compareBallots, sameBallot } from './ballot.ts';
@@ -38,7 +39,7 @@ function sendTo(to: readonly string[], message: SendOutput['message']): SendOutp
   return { kind: 'send', to, message };
 }
 
-/** Asks for promises, once this replica's own is durable. */
+/** Becomes a candidate, and sends `prepare` once this replica's own promise is durable. */
 export function startElection(state: State, args: { ballot: Ballot }): Step | undefined {
   const { ballot } = args;
   if (!isStorage(state)) return undefined;
@@ -49,11 +50,12 @@ export function startElection(state: State, args: { ballot: Ballot }): Step | un
 }
 
 /**
- * Promises to answer nothing below the ballot. One that has promised already
- * and not joined answers again: the first answer may be lost. It leaves out
- * what both know to be chosen; another command may stand in the candidate's log
- * at a slot that only this replica knows to be chosen. What it has dropped itself
- * every member knew to be chosen (Membership, `NeededInv`).
+ * Promises to ignore all lower ballots. A replica that has promised but not yet joined the ballot
+ * replies again, because its first reply may have been lost.
+ *
+ * The promise omits only the slots that both replicas have committed: at a slot that only this
+ * replica has committed, the candidate may hold a different command. It also omits truncated slots,
+ * which every member has committed (`NeededInv` in Membership).
  */
 export function promise(state: State, args: { message: Prepare; nowMs: number }): Step | undefined {
   const { ballot } = args.message;
@@ -61,7 +63,8 @@ export function promise(state: State, args: { message: Prepare; nowMs: number })
   if (owns(state, ballot) || order < 0) return undefined;
   if (compareBallots(state.logBallot, ballot) >= 0) return undefined;
   if (order === 0 && state.unsynced.length > 0) return undefined;
-  // The sender's commit index alone is unsafe: TLC chooses two commands for one slot in 20 steps.
+  // The sender's commit index alone is unsafe: TLC then chooses two commands for one slot in 20
+  // steps.
   const start = Math.max(Math.min(args.message.commit, state.commit), state.log.base);
   const answer = sendTo([ballot.replica], {
     type: 'promise',
@@ -79,7 +82,10 @@ export function promise(state: State, args: { message: Prepare; nowMs: number })
   return write(next, { promised: ballot }, [answer]);
 }
 
-/** Begins after what the member knew to be chosen when it promised, or has had to know since. */
+/**
+ * Builds a `join` with the log after the slots that the member had committed when it promised. It
+ * also omits slots that were truncated since, because every member has committed those.
+ */
 function joinMessage(ballot: Ballot, member: string, known: number, log: CommandLog): SendOutput {
   const start = Math.max(known, log.base);
   const message: Join = {
@@ -93,8 +99,8 @@ function joinMessage(ballot: Ballot, member: string, known: number, log: Command
 }
 
 /**
- * Counts a promise. With a quorum the candidate leads; a leader lets one more
- * member join. It must know to be chosen what the promise leaves out.
+ * Counts a promise. A candidate with a quorum becomes the leader, and an existing leader invites
+ * the sender to join. The receiver must have committed the slots that the promise omits.
  */
 export function receivePromise(
   state: State,
@@ -118,8 +124,8 @@ export function receivePromise(
 }
 
 /**
- * Takes over the best log whole, and adds the barrier: a no-op, unless the log
- * ends with the stop sign of the epoch, which is the barrier itself (Membership).
+ * Becomes the leader: inherits the best log as a whole, and appends a no-op as the barrier. If the
+ * log ends with the epoch's reconfiguration, that entry is the barrier instead (see Membership).
  */
 function win(state: State, votes: readonly PromiseMessage[], nowMs: number): Step {
   const { base } = state.log;
@@ -138,8 +144,8 @@ function win(state: State, votes: readonly PromiseMessage[], nowMs: number): Ste
 }
 
 /**
- * The leases that members, this replica included, gave to other ballots. One
- * whose leader gave it up for good need not be waited out.
+ * The unexpired leases that the voters, including this replica, granted to other ballots. A lease
+ * whose leader has relinquished its ballot is left out.
  */
 function leasesToWaitOut(
   state: State,
@@ -157,7 +163,9 @@ function leasesToWaitOut(
   );
 }
 
-/** A lease given before a restart is known to nobody, and so to no ballot. */
+/**
+ * A lease that is assumed after a restart has no known ballot, so it never counts as relinquished.
+ */
 function isRelinquished(state: State, ballot: Ballot): boolean {
   return ballot.replica !== '' && sameBallot(ballot, state.relinquished);
 }
@@ -179,8 +187,8 @@ export function acceptedMessage(state: State, ballot: Ballot, length: number): S
 }
 
 /**
- * Joins the ballot it promised. It must know the slots before the message's
- * first entry to be chosen. One that has joined answers again.
+ * Joins the promised ballot by adopting its leader's log. The replica must have committed the slots
+ * before the message's first entry. If it has already joined, it repeats the acknowledgement.
  */
 export function join(state: State, args: { message: Join }): Step | undefined {
   const { ballot, to, start, entries } = args.message;
@@ -196,7 +204,7 @@ export function join(state: State, args: { message: Join }): Step | undefined {
   return write(follow(state), { logBallot: ballot, log }, [accepted], left);
 }
 
-/** The candidate's or leader's own promise, where it is durable. */
+/** Whether the candidate's or leader's promise of its own ballot is durable. */
 export function promisedDurably(state: State): boolean {
   return compareBallots(durable(state).promised, state.ballot) >= 0;
 }

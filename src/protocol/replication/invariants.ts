@@ -1,6 +1,6 @@
 /**
- * The invariants of specs/replication/Replication.tla as checks at run time,
- * under the spec's names, over a whole group as an observer sees it.
+ * The invariants of specs/replication/Replication.tla as runtime checks, under the spec's names.
+ * Each one examines all replicas of a group at once.
  */
 import { sameBallot } from './ballot.ts';
 import { sameCommand } from './commandLog.ts';
@@ -12,10 +12,10 @@ export interface ObservedCall {
   readonly call: string;
   readonly kind: 'put' | 'cas' | 'delete' | 'read' | 'eventual';
   readonly key: string;
-  /** What a conditional write expected; null: no value. */
+  /** The value that a conditional write expected; null means absent. */
   readonly expected: string | null;
   readonly status: string;
-  /** What the client was told, null for nothing. */
+  /** The value that the client received, or null if there was none. */
   readonly value: string | null;
 }
 
@@ -25,7 +25,7 @@ export interface Observed {
     readonly alive: boolean;
     readonly nowMs: number;
   }[];
-  /** The commands in the order in which they were first seen. */
+  /** The linearization: all chosen commands, in the order in which they were first committed. */
   readonly lin: readonly Command[];
   readonly calls: readonly ObservedCall[];
 }
@@ -40,7 +40,10 @@ function startsWith(commands: readonly Command[], prefix: readonly Command[]): b
   return prefix.every((command, index) => sameCommand(command, commands[index]));
 }
 
-/** Of one ballot they are one log; dropped slots are not compared. */
+/**
+ * Whether two logs have different ballots or agree on all common slots. Truncated slots are
+ * skipped.
+ */
 export function agreeing(a: Image, b: Image): boolean {
   if (!sameBallot(a.logBallot, b.logBallot)) return true;
   const last = Math.min(a.log.length, b.log.length);
@@ -70,10 +73,10 @@ function isWrite(call: ObservedCall): boolean {
 type Invariant = (group: Observed) => boolean;
 
 export const invariants: Readonly<Record<string, Invariant>> = {
-  /** Of all leaders at most one serves. */
+  /** At most one leader serves. */
   OneServingLeaderInv: (group) => servingMembers(group).length <= 1,
 
-  /** A serving leader knows everything that anybody has seen. */
+  /** A serving leader has committed every command that any replica has committed. */
   FreshLeaderInv: (group) =>
     servingMembers(group).every((state) => state.commit >= group.lin.length),
 
@@ -85,14 +88,14 @@ export const invariants: Readonly<Record<string, Invariant>> = {
         (state.phase === 'follower' && state.waiting.length === 0),
     ),
 
-  /** What a replica takes for chosen is what was seen, in that order. */
+  /** The committed slots of every replica are a prefix of the linearization. */
   AgreementInv: (group) =>
     group.members.every(
       ({ state }) =>
         state.commit <= group.lin.length && startsWith(group.lin, state.log.slice(1, state.commit)),
     ),
 
-  /** What was seen survives on a quorum of disks. */
+  /** A quorum holds every chosen command durably. */
   DurableInv: (group) => {
     const holding = group.members.filter(({ state }) => {
       const { log } = durable(state);
@@ -101,14 +104,14 @@ export const invariants: Readonly<Record<string, Invariant>> = {
     return isQuorum(holding.length, group.members.length);
   },
 
-  /** An acknowledged write was seen, and no write twice. */
+  /** An acknowledged write was chosen, and no write was chosen twice. */
   AcknowledgedInv: (group) =>
     group.calls.filter(isWrite).every((call) => {
       const count = places(group.lin, call.call).length;
       return count <= 1 && (call.status !== 'ok' || count === 1);
     }),
 
-  /** A conditional write stands, in every log, on the value its condition held for. */
+  /** In every log, a conditional write follows the value that its condition expected. */
   PremiseInv: (group) => {
     const logs = [group.lin, ...group.members.map(({ state }) => state.log.slice(1))];
     return group.calls
@@ -122,7 +125,7 @@ export const invariants: Readonly<Record<string, Invariant>> = {
       );
   },
 
-  /** What a member of a ballot holds is what its leader holds, or less. */
+  /** The log of a member that joined a ballot is a prefix of the log of that ballot's leader. */
   LeaderLogInv: (group) =>
     group.members.every(
       ({ state: leader }) =>
@@ -134,13 +137,13 @@ export const invariants: Readonly<Record<string, Invariant>> = {
         ),
     ),
 
-  /** Logs of one ballot are one log, each as far as it goes. */
+  /** Of two logs with the same ballot, one is a prefix of the other. */
   OneLogInv: (group) => {
     const states = group.members.map(({ state }) => state);
     return states.every((a, i) => states.slice(i + 1).every((b) => agreeing(a, b)));
   },
 
-  /** A value that a client was told is one that nobody can take back. */
+  /** Every value that a client received comes from a chosen write, so it cannot be rolled back. */
   SeenInv: (group) =>
     group.calls.every(
       (call) =>

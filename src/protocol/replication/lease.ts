@@ -1,15 +1,15 @@
 /**
- * The leader's lease. The leader counts from sending the renewal that a quorum
- * granted, a grantor from receiving it and with the drift of clocks on top: so
- * the leader's end comes first. Spec: specs/replication/Replication.tla, "The
- * lease".
+ * The leader's lease. The leader counts the lease from the moment that it sent the renewal. A
+ * grantor counts from the moment that it received the renewal, and adds the maximum clock drift.
+ * The lease therefore always expires at the leader first.
+ * Spec: specs/replication/Replication.tla.
  */
 import type { Ballot } from './ballot.ts';
 import { compareBallots, sameBallot } from './ballot.ts';
 import { abandoned, follow, isStorage, others, ownPromise, owns } from './operators.ts';
 import type { Grant, GrantMessage, Relinquish, Renew, State, Step } from './state.ts';
 
-/** The grants that still hold, with one to this ballot that is counted from now. */
+/** Returns the unexpired grants, with a new one for this ballot that starts now. */
 function granted(state: State, ballot: Ballot, nowMs: number): readonly Grant[] {
   const kept = state.grants.filter(
     (grant) => grant.untilMs > nowMs && !sameBallot(grant.ballot, ballot),
@@ -19,8 +19,9 @@ function granted(state: State, ballot: Ballot, nowMs: number): readonly Grant[] 
 }
 
 /**
- * The state with other leases, its fields written out: copied by `...` they cost twenty times as
- * much, and a node of thousands of groups renews all their leases three times in each.
+ * Copies the state with new lease fields. The fields are listed explicitly because copying them
+ * with `...` is twenty times slower, and a node renews the leases of thousands of groups three
+ * times per lease period.
  */
 function withLeases(state: State, held: State['held'], grants: State['grants']): State {
   return {
@@ -43,7 +44,7 @@ function withLeases(state: State, held: State['held'], grants: State['grants']):
   };
 }
 
-/** Asks for the lease, and grants it to itself. */
+/** The leader asks the other members to renew its lease, and grants the lease to itself. */
 export function renew(state: State, args: { nowMs: number }): Step | undefined {
   const { nowMs } = args;
   const { id, leaseMs } = state.group;
@@ -57,7 +58,7 @@ export function renew(state: State, args: { nowMs: number }): Step | undefined {
   };
 }
 
-/** Grants the lease, to the ballot it has promised only. */
+/** A member grants the lease, but only to the ballot that it has promised. */
 export function grant(state: State, args: { message: Renew; nowMs: number }): Step | undefined {
   const { ballot, sentAtMs } = args.message;
   if (owns(state, ballot) || !sameBallot(state.promised, ballot)) return undefined;
@@ -68,7 +69,7 @@ export function grant(state: State, args: { message: Renew; nowMs: number }): St
   };
 }
 
-/** The leader may count on a grant for a lease's time since it asked. */
+/** The leader records a grant, which is valid for `leaseMs` from when it sent the renewal. */
 export function receiveGrant(
   state: State,
   args: { message: GrantMessage; nowMs: number },
@@ -81,7 +82,7 @@ export function receiveGrant(
   return { state: withLeases(state, held, state.grants), outputs: [] };
 }
 
-/** Gives the ballot up for good, for a planned hand-off. */
+/** The leader gives up its ballot permanently, for a planned handoff. */
 export function relinquish(state: State): Step | undefined {
   if (state.phase !== 'leader') return undefined;
   const message: Relinquish = { type: 'relinquish', ballot: state.ballot };
@@ -91,7 +92,7 @@ export function relinquish(state: State): Step | undefined {
   };
 }
 
-/** Leases given to a ballot that was given up need not be waited out. */
+/** Records a relinquished ballot, so that a new leader need not wait for its leases to expire. */
 export function receiveRelinquish(state: State, args: { message: Relinquish }): Step | undefined {
   const { ballot } = args.message;
   if (!isStorage(state) || owns(state, ballot)) return undefined;

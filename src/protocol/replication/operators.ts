@@ -1,7 +1,7 @@
 /**
- * The operators of specs/replication/Replication.tla over one replica's state,
- * under the spec's names, and the two ways in which its actions change it:
- * `write` for what must survive a crash, `lead` and `follow` for what need not.
+ * The operators of specs/replication/Replication.tla over one replica's state, under the spec's
+ * names, and the helpers with which actions change that state: `write` for durable changes, `lead`
+ * and `follow` for volatile ones.
  */
 import type { Ballot, ReplicaId } from './ballot.ts';
 import { compareBallots, noBallot, sameBallot } from './ballot.ts';
@@ -9,7 +9,7 @@ import { sameCommand } from './commandLog.ts';
 import type { Image, Output, PromiseMessage, SendOutput, State, Step, Unsynced } from './state.ts';
 import { valueIn } from './commandLog.ts';
 
-/** More than half of the members. */
+/** Whether `count` is a majority of the members. */
 export function isQuorum(count: number, members: number): boolean {
   return 2 * count > members;
 }
@@ -18,14 +18,15 @@ export function image(state: State): Image {
   return { promised: state.promised, logBallot: state.logBallot, log: state.log };
 }
 
-/** What the disk is sure to hold. */
+/** The image that is certain to survive a crash: the one before the oldest unsynced write. */
 export function durable(state: State): Image {
   return state.unsynced[0]?.was ?? state;
 }
 
 /**
- * How much of its commit a replica may keep beyond a crash: as far as its durable log agrees with
- * its log. Others may have chosen a slot that it has not made durable itself.
+ * The highest commit index that the replica may persist: the committed prefix on which its durable
+ * log and its current log agree. This can be below `commit`, because the other members can choose a
+ * slot before this replica has synced it.
  */
 export function keepable(state: State): number {
   const { log, commit } = state;
@@ -37,7 +38,7 @@ export function keepable(state: State): number {
   return kept;
 }
 
-/** Whether enough members' grants hold at `nowMs`. */
+/** Whether a quorum's grants are unexpired at `nowMs`. */
 export function hasLease(state: State, nowMs: number): boolean {
   let holding = 0;
   for (const member of state.group.members) {
@@ -46,12 +47,12 @@ export function hasLease(state: State, nowMs: number): boolean {
   return isQuorum(holding, state.group.members.length);
 }
 
-/** Whether all leases given to other ballots have run out. */
+/** Whether all leases that were granted to other ballots have expired. */
 export function waited(state: State, nowMs: number): boolean {
   return state.waits.every((grant) => grant.untilMs <= nowMs);
 }
 
-/** Whether this replica may answer from its own state. */
+/** Whether this replica may answer strong reads from its own state. */
 export function serving(state: State, nowMs: number): boolean {
   return (
     state.phase === 'leader' &&
@@ -61,19 +62,19 @@ export function serving(state: State, nowMs: number): boolean {
   );
 }
 
-/** How many members hold the first n slots of this leader's log durably. */
+/** The number of members that durably hold the first n slots of this leader's log. */
 export function holders(state: State, n: number): number {
   return state.group.members.filter((member) => heldBy(state, member) >= n).length;
 }
 
-/** How much of this leader's log a member is known to hold durably. */
+/** The number of slots of this leader's log that a member is known to hold durably. */
 function heldBy(state: State, member: ReplicaId): number {
   if (member !== state.group.id) return state.acked[member] ?? 0;
   const own = durable(state);
   return sameBallot(own.logBallot, state.ballot) ? own.log.length : 0;
 }
 
-/** How far this leader's log is chosen: as far as some member holds it, and a quorum does. */
+/** The length of the longest prefix of this leader's log that a quorum holds durably. */
 export function chosen(state: State): number {
   const { members } = state.group;
   let longest = 0;
@@ -84,22 +85,25 @@ export function chosen(state: State): number {
   return longest;
 }
 
-/** The end of the log that a promise tells of. */
+/** The last slot of the log that a promise describes. */
 export function end(promise: Pick<PromiseMessage, 'start' | 'entries'>): number {
   return promise.start + promise.entries.length;
 }
 
 type Inheritable = Pick<PromiseMessage, 'logBallot' | 'start' | 'entries'>;
 
-/** Whether a promises a better log to inherit than b. */
+/**
+ * Whether `a` is the better log to inherit: by higher ballot, then greater length, then earlier
+ * start.
+ */
 export function better(a: Inheritable, b: Inheritable): boolean {
   const order = compareBallots(a.logBallot, b.logBallot) || end(a) - end(b) || b.start - a.start;
   return order > 0;
 }
 
 /**
- * The newest value of a key, pending writes included: `applied` tells it for
- * the slots up to `commit`.
+ * The latest value of a key, including uncommitted writes. `applied` supplies the value as of
+ * `commit`.
  */
 export function valueAt(
   state: Pick<State, 'log' | 'commit'>,
@@ -122,11 +126,14 @@ export function isStorage(state: State): boolean {
   return state.group.storage.includes(state.group.id);
 }
 
-/** What a write changes on its way into the log, to being chosen, and to its answer. */
+/** The fields that change while a write is logged, chosen and answered. */
 type Progress = 'promised' | 'logBallot' | 'log' | 'unsynced' | 'acked' | 'commit' | 'waiting';
 type Changed = { readonly [K in Progress]?: State[K] | undefined };
 
-/** The state after such a change, its fields written out: copied by `...` they cost twenty times as much. */
+/**
+ * Copies the state with some of these fields replaced. The fields are listed explicitly because
+ * copying them with `...` is twenty times slower.
+ */
 export function progressed(state: State, changed: Changed): State {
   return {
     group: state.group,
@@ -148,7 +155,10 @@ export function progressed(state: State, changed: Changed): State {
   };
 }
 
-/** The acceptor writes; `send` goes out when the write is durable, `now` at once. */
+/**
+ * Changes the durable state. `send` is held back until the fsync completes; `now` is output at
+ * once.
+ */
 export function write(
   state: State,
   { promised, logBallot, log }: Partial<Image>,
@@ -163,22 +173,22 @@ export function write(
   };
 }
 
-/** What a replica knows as candidate or leader. */
+/** The volatile state of a candidate or leader. */
 export type Leadership = Pick<State, 'phase' | 'ballot' | 'barrier' | 'waits'>;
 
-/** Takes up a phase with nothing counted yet. */
+/** Enters a phase with no votes, acknowledgements, received grants or pending replies. */
 export function lead(state: State, leadership: Leadership): State {
   return { ...state, ...leadership, votes: [], acked: {}, held: {}, waiting: [] };
 }
 
 const follower: Leadership = { phase: 'follower', ballot: noBallot, barrier: 0, waits: [] };
 
-/** Forgets the candidate or leader. */
+/** Steps down to follower, discarding the state of a candidate or leader. */
 export function follow(state: State): State {
   return state.phase === 'follower' ? state : lead(state, follower);
 }
 
-/** Tells the clients of a leader that steps down that it will not answer them. */
+/** The `unknown` replies that a leader sends to its pending calls when it steps down. */
 export function abandoned(state: State): readonly Output[] {
   return state.waiting.map((waiting) => ({
     kind: 'reply',
@@ -188,12 +198,12 @@ export function abandoned(state: State): readonly Output[] {
   }));
 }
 
-/** Whether this replica's own promise is still its ballot. */
+/** Whether this candidate or leader has not promised a higher ballot than its own. */
 export function ownPromise(state: State): boolean {
   return sameBallot(state.promised, state.ballot);
 }
 
-/** Whether this replica is the one that leads, or wants to lead, under a ballot. */
+/** Whether a ballot belongs to this replica, which alone may lead under it. */
 export function owns(state: State, ballot: Ballot): boolean {
   return ballot.replica === state.group.id;
 }

@@ -4,12 +4,13 @@
  */
 
 /**
- * The outcome of a write whose latest attempt ended with `result`. An attempt may still take effect
- * if no response came in time (`unanswered`) or if its leader took it and stepped down (`unknown`).
+ * The outcome to report for a write whose latest attempt ended with `result`. An attempt may still
+ * take effect if no response came in time (`unanswered`) or if its leader accepted it and then
+ * stepped down (`unknown`).
  *
- * The caller sets `isInDoubt` for good once this function has returned `unknown`. From then on only
- * success is definite: a rejection describes its own attempt, while an earlier one may be in the
- * network, or in the log of a leader that the rejecting replica has never heard of.
+ * The caller sets `isInDoubt` permanently once this function has returned `unknown`. From then on
+ * only success is definite: a rejection describes its own attempt, while an earlier one may be in
+ * the network, or in the log of a leader that the rejecting replica has never heard of.
  */
 export function told<R extends string>(result: R, isInDoubt: boolean): R | 'unknown' {
   if (result === 'unanswered' || result === 'unknown') return 'unknown';

@@ -1,6 +1,7 @@
 /**
- * A replica comes back after a crash. Spec: specs/replication/Replication.tla,
- * `Crash` and `Restart`; the crash itself is the environment's.
+ * Crash recovery of a replica.
+ * Spec: specs/replication/Replication.tla, `Crash` and `Restart`. `Crash` is an action of the
+ * environment, so it has no function here.
  */
 import { noBallot } from './ballot.ts';
 import { init } from './state.ts';
@@ -9,14 +10,14 @@ import type { Grant, Group, Image, Step } from './state.ts';
 export interface RestartArgs {
   readonly group: Group;
   readonly image: Image;
-  /** The slots that are durably known to be chosen: of the items, or of the log's first part. */
+  /** The durable commit index: the slots that the item store or the log records as chosen. */
   readonly kept: number;
   readonly nowMs: number;
 }
 
 /**
- * Starts from what was durable. The replica has forgotten to whom it granted a
- * lease, and when: it behaves as if it had just granted one to anybody.
+ * Restarts from the durable state. The replica has forgotten which leases it granted and when, so
+ * it behaves as if it had just granted one to an unknown leader.
  */
 export function restart({ group, image, kept, nowMs }: RestartArgs): Step {
   const anybody: Grant = { ballot: noBallot, untilMs: nowMs + group.leaseMs + group.driftMs };

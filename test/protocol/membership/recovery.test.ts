@@ -52,12 +52,12 @@ describe('Restart', () => {
   it('refuses what was kept beside a log that does not reach it, or begins after it', () => {
     const { promised, logBallot, log } = member('b', [write('x'), write('y')]);
     const image = { promised, logBallot, log: log.truncate(1) };
-    expect(() => restart({ ...given, kept: 3, image })).toThrow('3 slots of b were kept');
-    expect(() => restart({ ...given, kept: 0, image })).toThrow('beside a log of the slots 2 to 2');
+    expect(() => restart({ ...given, kept: 3, image })).toThrow('b committed 3 slots');
+    expect(() => restart({ ...given, kept: 0, image })).toThrow('but its log holds slots 2 to 2');
   });
   it('refuses a log that does not tell the members of the epoch', () => {
     const { promised, logBallot } = successor('b');
     const image = { promised, logBallot, log: member('b').log };
-    expect(() => restart({ ...given, image })).toThrow('does not tell the members of epoch 2');
+    expect(() => restart({ ...given, image })).toThrow('lacks the members of epoch 2');
   });
 });
