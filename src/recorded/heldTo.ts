@@ -1,4 +1,7 @@
-/** The specs that steps of replicas are held to as they are taken, and how each sees them. */
+/**
+ * The specs against which a replica's steps are checked at runtime, and how each step is
+ * translated.
+ */
 import * as members from './memberStep/binding.ts';
 import { statesOf as memberStates } from './memberStep/states.ts';
 import type { Taken } from './memberStep/taken.ts';
@@ -10,6 +13,7 @@ export interface HeldTo {
   readonly name: string;
   readonly spec: { readonly spec: string; readonly model: string; readonly libraries: string[] };
   readonly isOfSpec: (taken: Taken) => boolean;
+  /** Translates a step into the spec's states before and after it. */
   readonly statesOf: (taken: Taken) => readonly [View, View];
 }
 

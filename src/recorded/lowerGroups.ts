@@ -35,7 +35,7 @@ export async function lowerGroups(recordings: readonly string[]): Promise<Lowere
   mkdirSync(folder);
   const origins = new Map<number, Origin>();
   const lowered: LoweredGroup[] = [];
-  // Groups are in the order of their first steps, so a parent comes before its children.
+  // Groups are ordered by their first steps, so a parent comes before its children.
   for (const [group, steps] of groups) {
     const origin = origins.get(group);
     const common = { group, parent: origin?.parent, recordedSteps: steps.length };
@@ -47,7 +47,7 @@ export async function lowerGroups(recordings: readonly string[]): Promise<Lowere
     }
     for (const [child, each] of run.children) origins.set(child, each);
     const file = join(folder, `group-${group}.ndjson`);
-    // Time alone is no evidence.
+    // A trace in which only time passes has nothing to validate.
     const isEmpty = run.steps.every(({ action }) => action === 'Elapse');
     if (!isEmpty) writeRun(file, run);
     const { counts, untranslated } = run;

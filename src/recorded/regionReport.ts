@@ -11,7 +11,10 @@ export interface GroupReport extends Partial<Readonly<ClientCounts>> {
   /** Why it was rejected, or not checked to its end. */
   readonly reason?: string;
   readonly recordedSteps: number;
-  /** The file with its steps in the spec's terms, and how many of those the spec allows. */
+  /**
+   * The file with the group's translated steps. It has `events` steps, of which the spec allows
+   * `matched`.
+   */
   readonly trace?: string | undefined;
   readonly events: number;
   readonly matched: number;
@@ -80,7 +83,7 @@ export function regionReport(
     groups.some((each) => each.verdict === verdict);
   const isComplete = has('accepted') && !has('unknown') && problems.length === 0;
   const verdict = has('rejected') ? 'violation' : isComplete ? 'ok' : 'unknown';
-  // Recordings of which nothing can be translated are bad input.
+  // If no step at all can be translated, the recordings count as bad input.
   const unknownCode = groups.some(({ trace }) => trace !== undefined) ? 4 : 2;
   return {
     schema: 'triad.validate.1',

@@ -82,7 +82,10 @@ async function runToolkit(files: readonly string[], o: ValidateRegionOptions): P
   }
 }
 
-/** A trace on which the toolkit fails must not take the verdicts of the others with it. */
+/**
+ * Validates all traces in one run. If that yields no verdicts, validates each trace separately, so
+ * that a trace on which the toolkit fails does not affect the others.
+ */
 async function runForEach(
   files: readonly string[],
   o: ValidateRegionOptions,

@@ -1,4 +1,7 @@
-/** A node that holds its own replicas to their specs while it serves: a step now and then, in threads beside it. */
+/**
+ * Checks a node's replicas against their specs while the node serves. A sample of their steps is
+ * checked in worker threads.
+ */
 import { watchSteps } from 'bisim';
 import type { StepWatch } from 'bisim';
 import { heldTo, type HeldTo } from './heldTo.ts';
@@ -8,7 +11,7 @@ import type { Taken } from './memberStep/taken.ts';
 import type { View } from './memberStep/values.ts';
 
 export interface WatchedReplicas {
-  /** For the trace point of each replica. */
+  /** The callback for each replica's trace point. */
   readonly trace: (
     action: string,
     args: Taken['args'],
@@ -16,32 +19,32 @@ export interface WatchedReplicas {
     after: Taken['after'],
     outputs: Taken['outputs'],
   ) => void;
-  /** How many were seen, and what became of those that were looked at, by any spec. */
+  /** The number of steps seen, and the outcomes of the sampled ones, summed over all specs. */
   readonly counts: Readonly<Record<'seen' | 'judged' | 'refused' | 'undecided', number>>;
   close(): Promise<void>;
 }
 
 interface Told {
-  /** What a spec says against a step. */
+  /** Called with the reason when a spec rejects a step. */
   readonly refused: (why: string) => void;
-  /** No more steps are judged by one of the specs. */
+  /** Called when checking against one of the specs stops because of an error. */
   readonly ended: (error: Error) => void;
 }
 
-/** Of one core, for all specs together. */
+/** The fraction of one core that checking may use, for all specs together. */
 const share = 0.05;
 
-/** A step, as the state before it or after it. */
+/** Identifies the state before or after a step. */
 interface Side {
-  readonly taken: Taken;
+  readonly step: Taken;
   readonly isAfter: boolean;
 }
 
-/** Both states are made at once. */
+/** Returns the view function for a spec. Both states of a step are computed together and cached. */
 function viewBy({ statesOf }: HeldTo): (side: Side) => View {
-  let last: { readonly taken: Taken; readonly states: readonly [View, View] } | undefined;
-  return ({ taken, isAfter }) => {
-    if (last?.taken !== taken) last = { taken, states: statesOf(taken) };
+  let last: { readonly step: Taken; readonly states: readonly [View, View] } | undefined;
+  return ({ step, isAfter }) => {
+    if (last?.step !== step) last = { step, states: statesOf(step) };
     return last.states[isAfter ? 1 : 0];
   };
 }
@@ -61,10 +64,10 @@ export function watchReplicas({ refused, ended }: Told): WatchedReplicas {
     watches.reduce((all, [, watch]) => all + watch[count], 0);
   return {
     trace: (action, args, before, after, outputs) => {
-      const taken = { action, args, before, after, outputs };
-      const by = watches.filter(([{ isOfSpec }]) => isOfSpec(taken));
+      const step = { action, args, before, after, outputs };
+      const by = watches.filter(([{ isOfSpec }]) => isOfSpec(step));
       if (by.length > 0) seen += 1;
-      for (const [, watch] of by) watch.see({ taken, isAfter: false }, { taken, isAfter: true });
+      for (const [, watch] of by) watch.see({ step, isAfter: false }, { step, isAfter: true });
     },
     get counts() {
       const [judged, wrong] = [sum('judged'), sum('refused')];

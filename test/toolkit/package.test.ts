@@ -194,8 +194,8 @@ describe('the packed package', () => {
 
   it.skipIf(!hasJava)('has the specs that triad node --held holds its steps to', () => {
     const script = `import { createOracle } from 'bisim';
-      import { heldTo } from './node_modules/bisim/dist/src/recorded/heldTo.js';
-      for (const { name, spec } of heldTo) {
+      import { validationTargets } from './node_modules/bisim/dist/src/recorded/validationTargets.js';
+      for (const { name, spec } of validationTargets) {
         await createOracle({ ...spec, view: (state) => state });
         console.log(name);
       }`;

@@ -1,12 +1,14 @@
 /**
- * Steps of replicas for whoever holds them to specs/membership/Membership.tla as they are taken. What must
- * hold: a step that is not judged is one of those that the spec leaves out.
+ * The binding with which a replica's steps are checked against specs/membership/Membership.tla at
+ * runtime.
+ *
+ * Invariant: A step is skipped only if the spec does not model it.
  */
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import type { Taken } from './taken.ts';
 
-/** Specs lie beside the sources, not beside what is built. */
+/** The specs are stored beside the sources, not in the build. */
 export const root = dirname(createRequire(import.meta.url).resolve('bisim/package.json'));
 
 export const memberStep = {
@@ -17,10 +19,13 @@ export const memberStep = {
   ),
 };
 
-/** Membership leaves these out: calls of clients, what an operator forces, and how a process begins. */
+/**
+ * Membership does not model replies to clients, forced recovery or process startup. `Keep` changes
+ * nothing in the replica's protocol state.
+ */
 const leftOut = new Set(['Reply', 'Recognize', 'EventualRead', 'Force', 'Start', 'Keep']);
 
 export function isOfSpec({ action, before, after }: Taken): boolean {
-  // A write that was refused, or found in the log.
+  // A `Put` that leaves the log unchanged was rejected or was a duplicate.
   return !leftOut.has(action) && !(action === 'Put' && after.log === before.log);
 }

@@ -1,7 +1,9 @@
 /**
- * The small world in which MemberStep.tla sees one step of a replica: its fellow members by
- * short names, ballots by their order, slots from where the step begins to matter. What must hold: what
- * is equal, less or greater in the region is so there.
+ * Maps the identifiers in one step of a replica to the small constants of MemberStep.tla. Members
+ * get short names, ballots are numbered by rank, and slots are counted from the first one that
+ * matters to the step.
+ *
+ * Invariant: The mapping preserves equality and order.
  */
 import type { TlaValue } from 'bisim/recorder';
 import type { State } from '../../protocol/membership/state.ts';
@@ -13,14 +15,20 @@ export const me = 'r';
 const others = ['a', 'b', 'c', 'd'];
 /** The spec's `Rounds`. */
 const rounds = 100;
-/** Of the replica before the step, at most: what differs in later ones is the difference alone. */
+/**
+ * The replica's epoch before the step is capped at this value. Other epochs keep their distance
+ * from it.
+ */
 const epochMax = 2;
 
-/** More members, or ballots, than the spec has names for. */
+/** Thrown if a step involves more members, ballots or writes than the spec has names for. */
 export class TooMany extends Error {}
 
 export class MemberNames {
-  /** Slots up to this one are left out: all that the step is about have them, and alike. */
+  /**
+   * The slots up to this one are omitted: every replica in the step holds them, and they are
+   * identical.
+   */
   readonly from: number;
   readonly #epoch: number;
   readonly #id: string;
@@ -30,16 +38,16 @@ export class MemberNames {
   readonly #commands = new Map<string, TlaValue>();
   readonly #taken: string | undefined;
 
-  /** `taken`: the call of the write that a leader takes in this step. */
+  /** `putCall` is the ID of the write that the leader logs in this step, if any. */
   constructor(
     { group, epoch }: State,
-    o: { readonly from: number; readonly ballots: readonly Ballot[]; readonly taken?: string },
+    o: { readonly from: number; readonly ballots: readonly Ballot[]; readonly putCall?: string },
   ) {
     this.from = o.from;
     this.#epoch = epoch;
     this.#id = group.id;
     this.#leads = group.storage.includes(group.id);
-    this.#taken = o.taken;
+    this.#taken = o.putCall;
     const all = o.ballots.filter(({ replica }) => replica !== '').sort(compareBallots);
     this.#ballots = all.filter((each, i) => i === 0 || !sameBallot(each, all[i - 1]!));
     if (2 * this.#ballots.length >= rounds) throw new TooMany('ballots');
@@ -50,7 +58,10 @@ export class MemberNames {
     return Math.max(1, epoch - this.#epoch + Math.min(this.#epoch, epochMax));
   }
 
-  /** Even where the replica may lead under it. */
+  /**
+   * The spec's number for a ballot. It is even if and only if this replica may lead under the
+   * ballot.
+   */
   ballot(ballot: Ballot): number {
     const { epoch, replica } = ballot;
     const base = rounds * this.epoch(epoch);
@@ -78,8 +89,11 @@ export class MemberNames {
     return Math.max(0, slot - this.from);
   }
 
-  /** What a member that has joined holds is never nothing. */
-  held(slots: number): number {
+  /**
+   * Maps an acknowledged log length. A positive length stays positive, because 0 means "not
+   * joined".
+   */
+  ackedLength(slots: number): number {
     return slots === 0 ? 0 : Math.max(1, slots - this.from);
   }
 
@@ -97,7 +111,7 @@ export class MemberNames {
     return name;
   }
 
-  /** The commands after slot `start`, without those that are left out. */
+  /** Maps the commands that follow slot `start`, except those in omitted slots. */
   commands(all: readonly Command[], start: number): TlaValue {
     return all.slice(Math.max(0, this.from - start)).map((each) => this.command(each));
   }

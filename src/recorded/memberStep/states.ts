@@ -1,6 +1,8 @@
 /**
- * A step of a replica as two states of MemberStep.tla. What must hold: nothing of the replica's
- * own state is left out that Membership has, nor anything that it says.
+ * Translates one step of a replica into a pair of states of MemberStep.tla.
+ *
+ * Invariant: The states include every message that the replica sends, and every part of its state
+ * that Membership models.
  */
 import type { TlaValue } from 'bisim/recorder';
 import type { State } from '../../protocol/membership/state.ts';
@@ -12,7 +14,7 @@ import { ballotsOf, firstOf, type Taken } from './taken.ts';
 import { chosenIn, shownByBoth, shownStates, StepValues, type Shown, type View } from './values.ts';
 
 const none: TlaValue = new Set();
-/** The write that a leader takes. */
+/** The value of `made` after a `Put`: the one write that the leader logged. */
 const one: TlaValue = new Set([new Set(['call'])]);
 const all: TlaValue = { [me]: true, a: true };
 const allOthers: TlaValue = { [me]: false, a: true };
@@ -26,9 +28,12 @@ const variables: readonly Shown[] = [
 ];
 
 class MemberValues extends StepValues {
-  /** A leader spares what it knows to be given up: as if nobody had told it of that. */
+  /**
+   * A new leader does not wait for the leases of a relinquished ballot. Membership does not model
+   * that, so those leases are hidden from the spec.
+   */
   override isSpared(ballot: Ballot): boolean {
-    const { action, before } = this.taken;
+    const { action, before } = this.step;
     const { replica, epoch, round } = before.relinquished;
     const isOne = ballot.replica === replica && ballot.epoch === epoch && ballot.round === round;
     return action === 'ReceivePromise' && replica !== '' && isOne;
@@ -45,7 +50,7 @@ class Lowering {
     const names = new MemberNames(before, {
       from: firstOf(taken),
       ballots: ballotsOf(taken),
-      ...(action === 'Put' && args.call !== undefined && { taken: args.call }),
+      ...(action === 'Put' && args.call !== undefined && { putCall: args.call }),
     });
     this.#values = new MemberValues(taken, names);
   }
@@ -60,7 +65,10 @@ class Lowering {
     };
   }
 
-  /** What is on its way: to others, and to the disk, where several writes that end at once are one. */
+  /**
+   * The spec's `msgs` before and after the step: network messages, and writes that await an fsync.
+   * Writes that one fsync completes are merged into one.
+   */
   #msgs(): readonly [TlaValue, TlaValue] {
     const { action, args, before, after, outputs } = this.#taken;
     const heard = args.message === undefined ? [] : [this.#values.message(args.message)];
@@ -84,12 +92,16 @@ class Lowering {
     return [new Set([...heard, first]), new Set([...heard, ...said, first, ...write])];
   }
 
-  /** What is known durably: all of a copy is, and what came before an epoch. */
+  /**
+   * The spec's `kept`, the durable commit index. It equals `commit` after a copy or a change of
+   * epoch.
+   */
   #kept({ commit, epoch }: State): TlaValue {
     const { before, action, args } = this.#taken;
     const isKept = epoch !== before.epoch || action === 'Copy';
     const mine = this.#values.names.slot(isKept ? commit : before.commit);
-    // That the others have kept as much as it was told is for whoever looks at their disks.
+    // The other members are assumed to have persisted as much as this replica was told. Only a
+    // check that sees their disks can verify that.
     const other = this.#values.names.slot(args.through ?? before.commit);
     return { a: other, b: other, c: other, d: other, [me]: mine };
   }
@@ -120,7 +132,7 @@ class Lowering {
     };
   }
 
-  /** Of whom a copy is: all that is known of it has come with that. */
+  /** Adds the source replica of a `Copy` as member `a`, reconstructed from the step's arguments. */
   #beside(view: Record<string, TlaValue>): void {
     const { start = 0, entries = [], from } = this.#taken.args;
     if (from === undefined) return;

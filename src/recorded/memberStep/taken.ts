@@ -1,6 +1,7 @@
 /**
- * A step of a replica, and what it is about: the slots and ballots that a spec has to see. What must hold: slots that
- * are left out say nothing about the step.
+ * One step of a replica, and the slots and ballots that a spec needs in order to check it.
+ *
+ * Invariant: The omitted slots are irrelevant to the step.
  */
 import type { Message, Opening, Output, State } from '../../protocol/membership/state.ts';
 import type { Ballot } from '../../protocol/replication/ballot.ts';
@@ -19,7 +20,7 @@ interface Args {
   readonly key?: string;
   readonly condition?: { readonly expected: string | null };
   readonly applied?: (key: string) => string | null;
-  /** The last slot that `applied` knows of. */
+  /** The last slot that `applied` reflects. */
   readonly itemsAt?: number;
 }
 
@@ -31,7 +32,7 @@ export interface Taken {
   readonly outputs: readonly Output[];
 }
 
-/** The first slot that a message is about, or what its sender knew before it. */
+/** The last slot before those that a message refers to, or Infinity if it refers to none. */
 function startOf(message: Message): number {
   switch (message.type) {
     case 'prepare':
@@ -50,7 +51,10 @@ function startOf(message: Message): number {
   }
 }
 
-/** How far others hold the log: what stands in it says nothing about that, and may be dropped. */
+/**
+ * Whether the step only records an acknowledgement. The contents of the log are then irrelevant,
+ * and the acknowledged slots may already be truncated.
+ */
 export function countsAlone({
   action,
   before,
@@ -59,7 +63,7 @@ export function countsAlone({
   return action === 'ReceiveAccepted' && after.log === before.log;
 }
 
-/** Slots up to this one say nothing about the step. */
+/** The number of leading slots that are irrelevant to the step. */
 export function firstOf({ action, args, before, after, outputs }: Taken): number {
   const { message, start = Infinity } = args;
   const sent = outputs.map((output) => {
@@ -69,7 +73,7 @@ export function firstOf({ action, args, before, after, outputs }: Taken): number
   const held = message?.type === 'accepted' ? (before.acked[message.from] ?? 0) : 0;
   const votes = before.votes.map((vote) => vote.start);
   const least = Math.min(before.commit, after.commit, start, told, held || Infinity, ...votes) - 1;
-  // Who copies takes up behind what the other one has dropped, and that is one slot here.
+  // After a copy or a truncation, a single slot represents the whole truncated prefix.
   if (action === 'Copy' || action === 'Truncate') return Math.max(0, after.log.base - 1);
   return countsAlone({ action, before, after }) ? least : Math.max(before.log.base, least);
 }

@@ -1,4 +1,7 @@
-/** RecordedGroup.tla for `bisim validate`, which takes the traces that lowerGroups.ts writes. */
+/**
+ * The binding of RecordedGroup.tla for `bisim validate`, which checks the traces that
+ * lowerGroups.ts writes.
+ */
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { defineRecordedSpec } from 'bisim';

@@ -4,7 +4,7 @@ import { pairsOf, valueOf } from './logEntries.ts';
 import type { LogEntries } from './logEntries.ts';
 import type { Fields, RawStep } from './rawSteps.ts';
 
-/** The replica before the step. */
+/** The replica's state before the step. */
 interface Server {
   readonly log: readonly string[];
   readonly commit: number;
@@ -13,15 +13,15 @@ interface Server {
 export interface ClientCounts {
   /** Reads whose value is compared with the log. */
   reads: number;
-  /** Writes that a leader logged or refused. */
+  /** Writes that a leader logged or rejected. */
   writes: number;
-  /** Those among them whose outcome the leader computed from an expression or a transaction step. */
+  /** The writes whose outcome the leader computed from an expression or a transaction step. */
   computedWrites: number;
   /** Values that were read, but that a recording of version 1 does not determine. */
   undeterminedValues: number;
 }
 
-/** Marks a refused write whose condition is not a comparison with one value. */
+/** Marks a rejected write whose condition is not a comparison with one value. */
 const computedCondition = 'no item';
 
 export class ClientSteps {
@@ -34,7 +34,10 @@ export class ClientSteps {
     this.#emit = emit;
   }
 
-  /** The arguments that name a value that was read, unless the recording does not determine it. */
+  /**
+   * The action arguments for a value that was read, or undefined if the recording does not
+   * determine it.
+   */
   #observed(key: string, value: string | null, log: readonly string[], slots = log.length) {
     if (this.#entries.determines(key, log, slots))
       return { key: this.#entries.key(key), value: this.#entries.value(value) };
@@ -51,7 +54,9 @@ export class ClientSteps {
     } else if (action === 'StrongRead') this.#emit(action, { r });
   }
 
-  /** What the leader read and compared before it logged or refused a write. */
+  /**
+   * Emits the reads and the comparison that the leader made before it logged or rejected a write.
+   */
   decide(step: RawStep, { log }: Server): void {
     const { r, args } = step;
     const key = String(args['key']);
@@ -61,7 +66,7 @@ export class ClientSteps {
       valueOf,
     );
     const reads = pairsOf(args['reads']);
-    // A computed refusal reports the item only if it read it.
+    // A rejected computed write reports the item only if the leader read it.
     const isComputed = args['reads'] !== undefined || expected === computedCondition;
     const seen = valueOf(pending['value']);
     const isSeenRead = !isComputed || seen !== null || reads[0]?.key === key;
@@ -80,7 +85,7 @@ export class ClientSteps {
     if (compared !== undefined) this.#emit('Compares', { r, ...compared, holds });
   }
 
-  /** The leader holds back its reply until the slot is chosen. */
+  /** Emits the pending reply, which the leader holds back until the slot is chosen. */
   expectReply(step: RawStep): void {
     const pending = pendingReply(step);
     this.#emit(pending['ok'] === true ? 'Await' : 'Refuse', {

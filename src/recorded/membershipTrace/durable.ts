@@ -1,4 +1,7 @@
-/** The images that a replica's writes led to. After a crash, its disk must hold one of them. */
+/**
+ * Tracks the durable images that a replica's writes produce. After a crash, its disk must hold one
+ * of them.
+ */
 export interface Image {
   readonly promised: number;
   readonly logBallot: number;
@@ -28,7 +31,10 @@ export class Writes {
     this.#images.splice(0, count);
   }
 
-  /** How many more writes were durable at the crash, given the image that was recovered. */
+  /**
+   * The number of unsynced writes that survived a crash, given the recovered image. Undefined if
+   * the replica never wrote that image.
+   */
   survived(found: Image): number | undefined {
     const at = this.#images.findLastIndex((image) => isSameImage(image, found));
     return at < 0 ? undefined : at;

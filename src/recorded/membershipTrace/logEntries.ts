@@ -17,17 +17,20 @@ export interface Entry extends KeyValue {
   readonly also: readonly KeyValue[] | undefined;
 }
 
-/** How the child of a split begins. */
+/** The initial state of a group that a split created. */
 export interface Origin {
   readonly parent: number;
   readonly members: readonly string[];
-  /** The parent's chosen log through the split; undefined stands for a command that is no write. */
+  /**
+   * The parent's chosen log up to and including the split. Commands other than writes are
+   * undefined.
+   */
   readonly log: readonly (Inherited | undefined)[];
 }
 
 interface Inherited {
   readonly entry: Entry;
-  /** Those of its writes that the group holds. */
+  /** The entry's writes that belong to this group. */
   readonly writes: readonly KeyValue[];
 }
 
@@ -43,7 +46,7 @@ export const pairsOf = (recorded: TlaValue | undefined): KeyValue[] =>
 const absent = 'absent';
 const excerptLength = 60;
 
-/** Short printable names that still show the end of the text in a rejection. */
+/** Assigns short printable names, which include the end of the text to make rejections readable. */
 class Names {
   readonly all = new Map<string, string>();
   readonly #prefix: string;
@@ -76,7 +79,7 @@ export class LogEntries {
   readonly #keys = new Names('key');
   readonly #values = new Names('value');
   readonly #requests = new Names('request');
-  /** The keys that some entry names as its own. */
+  /** The keys that appear as the `key` of some entry, as opposed to in its `also`. */
   readonly #primaryKeys = new Set<string>();
   #isComplete = true;
 
@@ -114,9 +117,9 @@ export class LogEntries {
   }
 
   /**
-   * Whether the recording determines a key's value after the first slots of a log. In version 1 an
-   * entry may have written keys that it does not name. Only tables do that, and a write of one item
-   * never changes another.
+   * Whether the recording determines a key's value after the first `slots` slots of a log. In
+   * version 1 an entry may have written keys that it does not name. Only writes to tables do that,
+   * and a write of one item never changes another item.
    */
   determines(key: string, log: readonly string[], slots: number): boolean {
     if (this.#isComplete || !key.startsWith(itemMark) || key === rangeKey) return true;

@@ -1,12 +1,15 @@
 /**
- * Translates the recorded steps of one group into a trace of RecordedGroup.tla. Each step becomes the
- * action that it claims to be, with its changes in the spec's values; nothing is repaired on the way.
+ * Translates the recorded steps of one group into a trace of RecordedGroup.tla. Each step becomes
+ * the action that it claims to be, with its changes converted to the spec's values. The translation
+ * never corrects a step.
  *
- * - Time becomes ticks (times.ts). A second renewal or grant within a tick is a stuttering step. So is
- *   the grant of an expired renewal, which only makes its sender wait longer than the spec requires.
+ * - Time becomes ticks (times.ts). A second renewal or grant within a tick is a stuttering step. So
+ *   is the grant of an expired renewal, which only makes its sender wait longer than the spec
+ *   requires.
  * - A crash is inferred at the next start. The recovered state must be one that the replica wrote.
- * - Logs are whole in the spec, so truncated and copied slots are filled in from the log that they came
- *   from. A log that arrived in pieces is announced once more, from where the new member's log ends.
+ * - Logs are whole in the spec, so truncated and copied slots are filled in from the log that they
+ *   came from. A log that arrived in pieces is announced once more, from where the new member's log
+ *   ends.
  * - Messages and leases are inferred by the validator.
  */
 import { change } from 'bisim/recorder';
@@ -26,7 +29,7 @@ export interface ModelStep {
   readonly action: string;
   readonly args: RecordedValues;
   readonly changed: RecordedChanges;
-  /** Variables that are not named may have changed. */
+  /** If true, variables that `changed` does not list may also have changed. */
   readonly partial?: boolean;
   /** The recorded step that this one comes from, as `FILE:LINE`. */
   readonly source: string;
@@ -41,7 +44,7 @@ export interface LoweredRun {
   readonly untranslated?: { readonly steps: number; readonly reason: string };
 }
 
-/** What the recording has shown of a replica so far. */
+/** A replica's state, as far as the recording has revealed it. */
 class Known {
   readonly writes = new Writes();
   /** The whole log, including truncated slots. */
@@ -51,11 +54,11 @@ class Known {
   commit = 0;
   epoch = 0;
   isStarted = false;
-  /** Its process records every key that an entry writes. */
+  /** Whether the replica's process records every key that an entry writes. */
   isComplete = false;
-  /** The last ballot that it knows to be relinquished. */
+  /** The last ballot that the replica knows to be relinquished. */
   relinquished: number | undefined;
-  /** The tick of its last renewal, and of the last grant from each member. */
+  /** The tick of the replica's last renewal, and of the last grant from each member. */
   readonly renewed = new Map<string, number>();
 }
 
@@ -88,7 +91,7 @@ interface Horizon {
   readonly slot: number;
 }
 
-/** For each step, the earliest ballot and slot that it or a later step receives a message about. */
+/** For each step, the lowest ballot and slot in any message that this or a later step receives. */
 function horizons(steps: readonly RawStep[], ballots: Ballots): Horizon[] {
   let earliest: Horizon = { b: Infinity, slot: Infinity };
   const latestFirst = steps.toReversed().map(({ args }) => {
@@ -113,7 +116,7 @@ class Lowering {
   readonly #replicas = new Map<string, Known>();
   readonly #withRecording: ReadonlySet<string>;
   readonly #inherited: readonly string[];
-  /** The tick in which a leader asked for a lease, by its ballot and its own time. */
+  /** The tick of each lease renewal, keyed by the leader's ballot and local time. */
   readonly #asked = new Map<string, number>();
   /** The replica that announced each epoch last. */
   readonly #announcers = new Map<number, string>();
@@ -149,7 +152,7 @@ class Lowering {
 
   #initialize(known: Known): void {
     const log = this.#inherited;
-    // The members of a child have joined the first ballot of the first epoch.
+    // The members of a split's child start out having joined the first ballot of the first epoch.
     const ballot = this.#ballots.rounds + (log.length > 0 ? 1 : 0);
     Object.assign(known, { epoch: 1, log, base: log.length, commit: log.length });
     known.writes.restart({ promised: ballot, logBallot: ballot, log });
@@ -234,7 +237,9 @@ class Lowering {
     this.#steps.push({ action, args, changed, partial, source: this.#source });
   }
 
-  /** For a step whose actions change nothing that is compared: the recording must agree. */
+  /**
+   * Checks that the recording shows no changes for a step that should change no compared variable.
+   */
   #expectUnchanged(changed: RecordedChanges): void {
     if (Object.keys(changed).length > 0) this.#emit('stutter', {}, changed);
   }
@@ -261,7 +266,7 @@ class Lowering {
       throw new Error(`the recording of ${sender} is missing`);
   }
 
-  /** False for an action that changes none of the compared variables. */
+  /** Emits an action that may change compared variables. Returns false for any other action. */
   #takeWithChanges(step: RawStep, known: Known, changed: RecordedChanges): boolean {
     const { action, r, args } = step;
     switch (action) {
@@ -282,7 +287,7 @@ class Lowering {
         return true;
       case 'Commit':
         this.#emit(action, { r }, changed);
-        // A commit that ends the epoch also answers everything that was waiting.
+        // A commit that ends the epoch also replies to all pending calls.
         this.#clients.reply(step);
         return true;
       default:
@@ -321,7 +326,9 @@ class Lowering {
     }
   }
 
-  /** Updates `known`, and returns the step's changes in the spec's values. */
+  /**
+   * Updates the tracked state of the replica, and returns the step's changes in the spec's values.
+   */
   #changed({ r, changed: parts }: RawStep, known: Known): RecordedChanges {
     const changed: Record<string, Change> = {};
     const numberOf = (name: string, otherwise: number): number => {
@@ -370,7 +377,7 @@ class Lowering {
     return { slot, token, key, value: valueOf(write['value']), also };
   }
 
-  /** The names of the commands that follow a slot. */
+  /** The spec's names for the commands that follow slot `after`. */
   #names(commands: TlaValue, after: number, known: Known): string[] {
     return (commands as unknown as readonly Fields[]).map((command, i) => {
       if (command['kind'] === 'noop') return 'noop';
@@ -456,7 +463,10 @@ class Lowering {
     if (isRestart) this.#restart(step, known, image, base);
   }
 
-  /** The designated leader of a child renews its lease at once, unless it crashed after the fork. */
+  /**
+   * Whether the designated leader of a split's child crashed after the split. Otherwise its next
+   * step renews its lease.
+   */
   #lostLead(r: string, index: number): boolean {
     if (r !== this.#first.members[0]) return false;
     return this.#recorded.find((step, i) => i > index && step.r === r)?.action !== 'Renew';
@@ -488,7 +498,7 @@ class Lowering {
     known.renewed.set(r, now);
   }
 
-  /** The tick in which the leader asked for the lease that a message is about. */
+  /** The tick in which the leader sent the renewal that a message refers to. */
   #askedAt(message: Fields): number {
     const ballot = this.#ballots.number(message['ballot']!);
     return this.#asked.get(`${ballot} ${String(message['sentAtMs'])}`) ?? this.#clock.now;
@@ -518,7 +528,10 @@ class Lowering {
   }
 }
 
-/** `origin` is required for the child of a split. Throws if the first step is no start. */
+/**
+ * Translates a group's steps. `origin` is required for the child of a split. Throws unless the
+ * first step is `Start`.
+ */
 export function lower(steps: readonly RawStep[], origin?: Origin): LoweredRun {
   return new Lowering(steps, origin).run();
 }

@@ -13,7 +13,7 @@ const textOf = ({ epoch, round, replica }: Ballot): string => `${epoch} ${round}
 
 /** Numbers ballots as Membership does: `epoch * rounds + rank`, where rank 0 has no leader. */
 export class Ballots {
-  /** More than the ballots of any epoch. */
+  /** Greater than the number of ballots in any epoch. */
   readonly rounds: number;
   readonly owners = new Map<number, string>();
   readonly #ranks = new Map<string, number>();
@@ -61,7 +61,10 @@ function planOf(fields: Fields): Plan {
   return { epoch, members: [...members].sort(), storage: [...storage].sort() };
 }
 
-/** The changes that leaders proposed. Any other change in a log gets a name that the spec lacks. */
+/**
+ * The membership changes that leaders proposed. Any other change in a log gets a name that the spec
+ * does not know, and is therefore rejected.
+ */
 export class Plans {
   readonly #all = new Map<string, { readonly name: string; readonly plan: Plan }>();
 

@@ -1,8 +1,9 @@
 /**
- * Merges what the nodes recorded (src/services/replica/replicationTrace.ts) into one sequence of steps per
- * group, in which each step follows its causes. All nodes ran on one machine, so steps are ordered by the
- * time that the code used. Two processors may read that clock slightly apart, so a step is never placed
- * before one that its process had heard of. Logical clocks break ties.
+ * Merges the nodes' recordings (src/services/replica/replicationTrace.ts) into one sequence of
+ * steps per group, in which each step follows its causes. All nodes ran on one machine, so steps
+ * are ordered by the time that the code used. Two processors may read that clock slightly apart, so
+ * a step is never placed before one that its process had learned of through a message. Logical
+ * clocks break ties.
  */
 import { basename } from 'node:path';
 import type { PartChange } from 'bisim';
@@ -14,19 +15,21 @@ export type Fields = Readonly<Record<string, TlaValue>>;
 
 export interface RawStep {
   readonly action: string;
+  /** The replica that took the step. */
   readonly r: string;
   /** The machine's clock, in fractional milliseconds. */
   readonly atMs: number;
+  /** The logical clock. */
   readonly clock: number;
   readonly process: string;
   /** `FILE:LINE` */
   readonly source: string;
   readonly args: Fields;
-  /** One change of this replica's part, by variable. */
+  /** The change to this replica's part of each variable, by variable name. */
   readonly changed: ReadonlyMap<string, PartChange>;
 }
 
-/** An instant of the machine's clock, as it is recorded: seconds and microseconds. */
+/** Converts a recorded time, a pair of seconds and microseconds, to milliseconds. */
 function msOf(value: TlaValue | undefined): number {
   const [seconds, us] = value as readonly [number, number];
   return seconds * 1000 + us / 1000;
@@ -56,14 +59,15 @@ function stepOf(event: RecordedEvent): RawStep {
   };
 }
 
-/** The last of its steps that a node had taken when it sent this token. */
+/** The last step that a node had taken when it sent a message with this logical timestamp. */
 function causeOf(steps: readonly RawStep[] | undefined, token: number): RawStep | undefined {
   return steps?.findLast(({ clock }) => clock <= token);
 }
 
 /**
  * Delays each step until after its causes: the earlier steps of its process, and the steps that the
- * process had heard of. The logical clock is greater than that of each cause.
+ * process had learned of through messages. A step's logical clock is greater than that of each
+ * cause.
  */
 function inCausalTime(steps: readonly RawStep[]): RawStep[] {
   const taken = new Map<string, RawStep[]>();
@@ -86,7 +90,7 @@ export async function readGroups(files: readonly string[]): Promise<Map<number, 
   for (const file of files) {
     const o = { name: basename(file), modelValues: new Set<string>() };
     const { events, doubts = [] } = await readRecording(file, o);
-    // Steps that are missing may be the wrong ones.
+    // An incomplete recording is refused, because the missing steps could be the faulty ones.
     if (doubts.length > 0) throw new Error(doubts.join('; '));
     for (const event of events) steps.push(stepOf(event));
   }

@@ -16,13 +16,13 @@ export interface Ticks {
 
 function ticksOf(leaseMs: number, driftMs: number, tickMs: number): Ticks {
   const lease = Math.ceil(leaseMs / tickMs) + 1;
-  // The instants on the way from the grant to its end are rounded: two ticks, less a little, and
-  // the code's own whole milliseconds.
+  // Allows for rounding the instants between a grant and its expiry, which costs just under two
+  // ticks, and for the code's own rounding to whole milliseconds.
   const waited = Math.floor((leaseMs + driftMs - 2) / tickMs) - 1;
   return { tickMs, lease, drift: waited - lease };
 }
 
-/** The longest ticks that leave a drift of 0 at least. */
+/** The longest tick for which the drift is not negative. */
 export function longestTicks(leaseMs: number, driftMs: number): Ticks {
   for (let tickMs = driftMs; tickMs > 0; tickMs -= 1) {
     const ticks = ticksOf(leaseMs, driftMs, tickMs);
@@ -31,7 +31,7 @@ export function longestTicks(leaseMs: number, driftMs: number): Ticks {
   throw new Error(`a clock drift of ${driftMs} ms is too small to model`);
 }
 
-/** Counts ticks; a long time in which nothing happens is cut short, once all leases have run out. */
+/** Counts ticks. A long idle period is cut short once all leases have expired. */
 export class TickClock {
   readonly #o: Ticks;
   readonly #startMs: number;
@@ -51,7 +51,7 @@ export class TickClock {
     return this.#now;
   }
 
-  /** How many ticks pass until then. */
+  /** Advances the clock to `ms`, and returns the number of ticks that passed. */
   advance(ms: number): number {
     const { lease, drift } = this.#o;
     const past = this.at(ms) - this.#now;

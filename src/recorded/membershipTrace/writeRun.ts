@@ -1,4 +1,4 @@
-/** A lowered run as a recording of one process, with the constants that it ran with. */
+/** Writes a translated run, with its constants, as the recording of a single process. */
 import { createRecorder } from 'bisim/recorder';
 import type { LoweredRun } from './lower.ts';
 

@@ -1,6 +1,8 @@
 /**
- * Steps of replicas for whoever holds them to specs/replication/Replication.tla as they are taken. What must hold: a
- * step that is not judged is one that changes the members, or that the spec leaves out.
+ * The binding with which a replica's steps are checked against specs/replication/Replication.tla at
+ * runtime.
+ *
+ * Invariant: A step is skipped only if it changes the membership or the spec does not model it.
  */
 import { join } from 'node:path';
 import { root } from '../memberStep/binding.ts';
@@ -13,7 +15,7 @@ export const replicationStep = {
   libraries: ['specs/replication', 'specs/library'].map((each) => join(root, each)),
 };
 
-/** Membership's, what an operator forces, and how a process begins. */
+/** The actions of Membership, forced recovery and process startup. */
 const leftOut = new Set([
   'Reconfigure',
   'Announce',
@@ -28,11 +30,13 @@ const leftOut = new Set([
 
 export function isOfSpec({ action, args, before, after }: Taken): boolean {
   if (leftOut.has(action) || after.epoch !== before.epoch) return false;
-  // Calls are known for longer than their slots are there.
+  // The deduplication table can remember a write whose slot is truncated, which the spec cannot.
   if (action === 'Recognize' && slotOf(before, args.call) === 0) return false;
-  // What a table decides on is no single value.
+  // A rejected write is checked only if its condition compares one value, which table expressions
+  // do not.
   if (action === 'Put' && after.log === before.log) return args.condition !== undefined;
-  // A leader that inherits the end of its epoch adds nothing to it.
+  // A leader that inherits its epoch's reconfiguration appends no no-op, whereas in this spec it
+  // must.
   const { log } = after;
   const isClosed = log.length > log.base && log.at(log.length).kind === 'reconfigure';
   return !(action === 'ReceivePromise' && isClosed);

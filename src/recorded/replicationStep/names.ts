@@ -1,6 +1,8 @@
 /**
- * The commands of a log as ReplicationStep.tla names them: by whether they write the key that a call is about. What must
- * hold: a write has one name, wherever it stands.
+ * Names the commands of a log for ReplicationStep.tla: `k1`, `k2`, ... if they write the key of the
+ * step's call, and `o1`, `o2`, ... otherwise.
+ *
+ * Invariant: A write has the same name wherever it appears.
  */
 import type { TlaValue } from 'bisim/recorder';
 import type { State } from '../../protocol/membership/state.ts';
@@ -18,10 +20,10 @@ export const writes = (command: Command, key: string): command is Write =>
 interface CallNamesOptions {
   readonly from: number;
   readonly ballots: readonly Ballot[];
-  /** That the step is about. */
+  /** The key that the step reads or writes. */
   readonly key: string | undefined;
-  /** Names that the spec gives, by call. */
-  readonly given: ReadonlyMap<string, string>;
+  /** The calls whose names the spec prescribes. */
+  readonly fixedNames: ReadonlyMap<string, string>;
 }
 
 export class CallNames extends MemberNames {
@@ -31,7 +33,7 @@ export class CallNames extends MemberNames {
   constructor(before: State, o: CallNamesOptions) {
     super(before, o);
     this.#key = o.key;
-    this.#names = new Map(o.given);
+    this.#names = new Map(o.fixedNames);
   }
 
   override command(command: Command): TlaValue {
@@ -41,7 +43,7 @@ export class CallNames extends MemberNames {
     return this.#name(`call ${command.call}`, isOfKey ? 'k' : 'o');
   }
 
-  /** Of a write that stands in the log, or nowhere that the step can see. */
+  /** The name of a call, which need not be in the visible part of the log. */
   call(token: string): string {
     return this.#name(`call ${token}`, 'o');
   }

@@ -1,6 +1,8 @@
 /**
- * A step of a replica as two states of ReplicationStep.tla. What must hold: what a call sees is looked up in the log here,
- * not taken from the code that is judged.
+ * Translates one step of a replica into a pair of states of ReplicationStep.tla.
+ *
+ * Invariant: The value that a call should see is looked up in the log here, not taken from the code
+ * under test.
  */
 import type { TlaValue } from 'bisim/recorder';
 import type { State } from '../../protocol/membership/state.ts';
@@ -12,7 +14,7 @@ import type { Shown, View } from '../memberStep/values.ts';
 import { CallNames, writes } from './names.ts';
 
 const none = 'none';
-/** Of what is not what it should be. */
+/** Replaces a value that differs from the expected one, so that the spec rejects the step. */
 const wrong = 'wrong';
 
 const variables: readonly Shown[] = [
@@ -20,7 +22,7 @@ const variables: readonly Shown[] = [
   ['relinquished', ['relinquished'], (at, { relinquished }) => at.names.ballot(relinquished)],
 ];
 
-/** Where a write stands; 0: nowhere that is still there. */
+/** The slot of a write, or 0 if it is not in the untruncated part of the log. */
 export function slotOf({ log }: State, call: string | undefined): number {
   let slot = log.length;
   for (; slot > log.base; slot--) {
@@ -30,9 +32,9 @@ export function slotOf({ log }: State, call: string | undefined): number {
   return 0;
 }
 
-/** The value that a call finds under its key. */
+/** The value that a call should find under its key. */
 interface Seen {
-  /** Of the write that left it, where that stands in the log. */
+  /** The slot of the write that stored the value, if that write is still in the log. */
   readonly slot: number | undefined;
   readonly call: string | undefined;
   readonly value: string | null;
@@ -41,7 +43,7 @@ interface Seen {
 const ofCalls = new Set(['Put', 'Recognize', 'Reply', 'StrongRead', 'EventualRead']);
 const reads: Readonly<Record<string, string>> = { StrongRead: 'read', EventualRead: 'eventual' };
 
-/** What the last write up to a slot has left under a key. */
+/** Finds the last write to a key in the slots up to `last`. */
 function left({ log }: State, key: string, last: number): Seen | undefined {
   for (let slot = last; slot > log.base; slot--) {
     const command = log.at(slot);
@@ -52,18 +54,22 @@ function left({ log }: State, key: string, last: number): Seen | undefined {
   return undefined;
 }
 
-/** Pending writes count for a condition, and for no read. */
+/** The value that the step should see. A condition sees uncommitted writes, but a read does not. */
 function seenBy({ action, args, before }: Taken): Seen | undefined {
   const { key, applied, itemsAt = 0 } = args;
   const looks = args.condition !== undefined || action in reads;
   if (key === undefined || applied === undefined || !looks) return undefined;
   const last = left(before, key, action in reads ? before.commit : before.log.length);
   if (last === undefined) return { slot: undefined, call: undefined, value: applied(key) };
-  // Items that were copied, or whose log was lost, may be ahead of the log: what they tell is newer.
+  // After a copy or the loss of the log, the item store may be ahead of the log and have a newer
+  // value.
   return itemsAt > before.commit ? { ...last, value: applied(key) } : last;
 }
 
-/** The spec's call: with a condition that holds, or with one that does not. */
+/**
+ * The spec's name for the step's call. `cas` expects the write `k0` and `first` expects no value:
+ * the choice makes the spec's condition hold exactly if the real one does.
+ */
 function callOf({ action, args }: Taken, seen: Seen | undefined): string | undefined {
   if (action in reads) return reads[action];
   if (action !== 'Put') return undefined;
@@ -83,9 +89,9 @@ class Lowering {
     const { args, before, after } = taken;
     const seen = seenBy(taken);
     const call = callOf(taken, seen);
-    const given = new Map<string, string>();
-    if (seen?.call !== undefined) given.set(`call ${seen.call}`, 'k0');
-    if (args.call !== undefined && call !== undefined) given.set(`call ${args.call}`, call);
+    const fixedNames = new Map<string, string>();
+    if (seen?.call !== undefined) fixedNames.set(`call ${seen.call}`, 'k0');
+    if (args.call !== undefined && call !== undefined) fixedNames.set(`call ${args.call}`, call);
     const waited = ofCalls.has(taken.action) ? before.waiting.map(({ slot }) => slot) : [];
     const known = taken.action === 'Recognize' ? slotOf(before, args.call) : Infinity;
     const asked = Math.min(seen?.slot ?? Infinity, known, ...waited) - 1;
@@ -95,13 +101,13 @@ class Lowering {
       from: Math.min(firstOf(taken), Math.max(before.log.base, asked)),
       ballots: [...ballotsOf(taken), before.relinquished, after.relinquished],
       key: args.key,
-      given,
+      fixedNames,
     });
     this.#values = new StepValues(taken, this.#names);
     this.#call = args.call === undefined ? '' : this.#names.call(args.call);
   }
 
-  /** By name, if it is the one that is there to be seen. */
+  /** The spec's name for a value that the code saw, provided that it is the expected one. */
   #valueSeen(value: string | null): string {
     const { slot, value: there } = this.#seen ?? { slot: undefined, value };
     if (value !== there) return wrong;
@@ -112,7 +118,10 @@ class Lowering {
     return { was: this.#values.image(was), send: new Set(this.#values.said(send)) };
   }
 
-  /** The oldest write, and the one that the step makes; several that end at once are one. */
+  /**
+   * The spec's `unsynced` before and after the step: the oldest write, and the one that the step
+   * adds. Writes that one fsync completes are merged into one.
+   */
   #unsynced(): readonly [TlaValue, TlaValue] {
     const { action, args, before, after } = this.#taken;
     const [oldest] = before.unsynced;
@@ -129,7 +138,10 @@ class Lowering {
     return [[this.#write(oldest, sent), ...left], left];
   }
 
-  /** For an action that is not about calls, whether there are any. */
+  /**
+   * The spec's `waiting`. For an action that serves no call, it shows only whether the set is
+   * empty.
+   */
   #waiting({ waiting }: State): TlaValue {
     const { action, before } = this.#taken;
     if (!ofCalls.has(action)) return new Set(waiting.length === 0 ? [] : ['some']);
@@ -145,7 +157,7 @@ class Lowering {
     );
   }
 
-  /** What the client knows of its call, before and after. */
+  /** The spec's `calls` before and after the step: the client's view of its call. */
   #calls(): readonly [TlaValue, TlaValue] {
     const { action, args, before, outputs } = this.#taken;
     if (!ofCalls.has(action)) return [{}, {}];
