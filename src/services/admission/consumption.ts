@@ -1,41 +1,49 @@
 /**
- * What each partition on a node consumes, and where its keys are: for metrics, `triad top` and splits.
- * What must hold: noting a request costs next to nothing, however many partitions there are.
+ * Tracks the capacity that each partition on a node consumes, and samples the hashes of the
+ * requested keys. Metrics, `triad top` and splits use the results.
+ *
+ * Invariant: Recording a request takes constant time, regardless of the number of partitions.
  */
 import type { Kind } from '../../protocol/partitionAdmission.ts';
 import { placeOfKey, tableOfKey } from '../../storage/placement.ts';
 import { unitTokens } from './limits.ts';
 
-/** Rates are of the last so many whole seconds. */
+/** Rates are averaged over this many complete seconds. */
 const seconds = 10;
-/** Nothing older counts for them. */
+/** Requests older than this do not affect the rates. */
 export const heatMs = (seconds + 1) * 1_000;
 const placesMax = 256;
-/** A table that was not throttled as a whole for so long is told of no more: it may be gone. */
+/**
+ * A table without table-level throttling for this long is no longer reported, since it may be
+ * deleted.
+ */
 const idleSeconds = 3_600;
-/** In place of a group: no partition refused it. */
+/** The group number for requests that the table-level limit throttled, rather than a partition. */
 export const wholeTable = 0;
-/** Where a node, and the control plane, tell of it. */
+/** The HTTP path at which nodes and the control plane report consumption. */
 export const consumptionPage = '/consumption';
 
 type Counted = Record<Kind, number>;
 
-/** Since the node's start, in capacity units and requests. */
+/** Totals since the node started: capacity units consumed and requests throttled. */
 export interface Consumed {
   readonly group: number;
-  /** Its id: a table's, or a global index's. */
+  /** The ID of a table or global index. */
   readonly table: string;
   readonly units: Readonly<Counted>;
   readonly throttled: Readonly<Counted>;
 }
 
 export interface Heat {
-  /** Units a second; of a whole group with the eventual reads that its other copies are taken to serve. */
+  /**
+   * Capacity units per second. For a whole group, `read` includes an estimate of the eventually
+   * consistent reads that its other replicas serve.
+   */
   readonly read: number;
   readonly write: number;
-  /** Requests a second. */
+  /** Throttled requests per second. */
   readonly throttled: number;
-  /** Of the last requests, oldest first; see `placeOfKey`. */
+  /** The key hashes of the most recent requests, oldest first; see `placeOfKey`. */
   readonly places: readonly string[];
 }
 
@@ -45,7 +53,10 @@ export interface PartitionUse extends Consumed {
 
 const none = (): Counted => ({ read: 0, write: 0 });
 
-/** Of the last requests to a group, whether for its table or an index. */
+/**
+ * A ring buffer with the key hashes of a group's most recent requests, for its table and its
+ * indexes.
+ */
 class Places {
   readonly #places: string[] = [];
   #next = 0;
@@ -65,7 +76,7 @@ class Counts implements Consumed {
   readonly table: string;
   readonly units = none();
   readonly throttled = none();
-  /** By the second, of which each takes the place of the one that long before. */
+  /** A ring buffer with one entry per second. */
   readonly #recent = Array.from({ length: seconds + 1 }, () => {
     return { second: -1, units: none(), throttled: 0 };
   });
@@ -118,16 +129,16 @@ interface Noted {
   readonly kind: Kind;
   /** In tokens. */
   readonly cost: number;
-  /** So many other copies of the group are asked for such reads as often as this one. */
+  /** The number of other replicas that are assumed to serve as many of these reads as this one. */
   readonly others?: number | undefined;
 }
 
 export class Consumption {
   readonly #nowMs: () => number;
-  /** By groups, and by the tables and indexes in them. */
+  /** Keyed by group, and then by table or index. */
   readonly #groups = new Map<number, Map<string, Counts>>();
   readonly #places = new Map<number, Places>();
-  /** By groups: what their other copies are taken to serve. */
+  /** The estimated reads of each group's other replicas. */
   readonly #elsewhere = new Map<number, Counts>();
 
   constructor(nowMs: () => number) {
@@ -158,6 +169,7 @@ export class Consumption {
     counts.note('read', cost, this.#second);
   }
 
+  /** Records a request that was admitted. */
   admitted({ group, key, kind, cost, others = 0 }: Noted): void {
     const counts = this.#of(group, tableOfKey(key));
     counts.note(kind, cost, this.#second);
@@ -165,13 +177,16 @@ export class Consumption {
     this.#notePlace(group, key);
   }
 
+  /** Records a request that its partition throttled. */
   throttled({ group, key, kind }: Noted): void {
     const counts = this.#of(group, tableOfKey(key));
     counts.refuse(kind, this.#second);
     this.#notePlace(group, key);
   }
 
-  /** A table had no capacity left, whatever its partitions had; endpoints tell of it. */
+  /**
+   * Records requests that an endpoint throttled because the table as a whole had no capacity left.
+   */
   throttledByTable(table: string, kind: Kind, count: number): void {
     const all = this.#groups.get(wholeTable);
     if (all?.has(table) === false) {
@@ -191,7 +206,7 @@ export class Consumption {
     );
   }
 
-  /** In the text format of Prometheus. */
+  /** The totals in the Prometheus text format. */
   get metrics(): string {
     const { all } = this;
     const of = (name: string, help: string, value: (use: PartitionUse, kind: Kind) => number) => [
@@ -220,7 +235,7 @@ export class Consumption {
     ].join('\n');
   }
 
-  /** Of all that stands in a group. */
+  /** The current load of a group, summed over its tables and indexes. */
   of(group: number): Heat | undefined {
     const second = this.#second;
     const all = [...(this.#groups.get(group)?.values() ?? [])].map((each) => each.heat(second));
@@ -235,7 +250,7 @@ export class Consumption {
     };
   }
 
-  /** The group is not here any more. */
+  /** Discards the data of a group that has left this node. */
   forget(group: number): void {
     this.#groups.delete(group);
     this.#places.delete(group);

@@ -1,10 +1,12 @@
 /**
- * Which server keeps what: servers and ids stand on a ring by their hashes, and an id is kept by the
- * server that comes next. What must hold: where a server goes, only what it kept moves.
+ * Consistent hashing: servers and IDs are placed on a ring by their hashes, and each ID is assigned
+ * to the next server on the ring.
+ *
+ * Invariant: Removing a server moves only the IDs that were assigned to it.
  */
 import { crc32 } from 'node:zlib';
 
-/** A server stands at so many places, so that all keep about as much. */
+/** The number of virtual nodes per server, which evens out the load. */
 const placesEach = 64;
 
 export class HashRing {
@@ -18,7 +20,7 @@ export class HashRing {
       .sort((a, b) => a.at - b.at || (a.server < b.server ? -1 : 1));
   }
 
-  /** The server that keeps it, and those that take its place one after the other. */
+  /** The server for an ID, followed by its fallbacks in order. */
   serversOf(id: string): readonly string[] {
     const at = crc32(id);
     const first = this.#places.findIndex((place) => place.at >= at);

@@ -1,30 +1,37 @@
 /**
- * What a partition and a node may serve, in the tokens that the protocol counts: thousandths of a
- * capacity unit. What must hold: a partition's share never lies above its ceiling.
+ * The throughput limits of partitions and nodes, in tokens: thousandths of a capacity unit.
+ *
+ * Invariant: A partition's allocated rate never exceeds its ceiling.
  */
 import type { Kind, PartitionLimits, Tokens } from '../../protocol/partitionAdmission.ts';
 
-/** Of one capacity unit. */
+/** The number of tokens in one capacity unit. */
 export const unitTokens = 1_000;
-/** Time passes in steps so long: buckets are filled no more often. */
+/** Buckets are refilled at most once per tick. */
 export const tickMs = 100;
 export const ticksASecond = 1_000 / tickMs;
-/** Unused capacity is kept for so long. */
+/** Unused capacity accumulates for this long, for bursts. */
 export const burstSeconds = 300;
 
-/** What AWS gives to one partition, in units a second. */
+/** DynamoDB's limit for one partition, in units per second. */
 export const partitionMax: Tokens = { read: 3_000, write: 1_000 };
-/** What a node serves beside what it has allocated, in units a second. */
+/** A node's capacity in addition to what it has allocated, in units per second. */
 const nodeUnits: Tokens = { read: 60_000, write: 20_000 };
 
 const each = (f: (kind: Kind) => number): Tokens => ({ read: f('read'), write: f('write') });
 
-/** Of units a second, in tokens and ticks. */
+/** Converts units per second to tokens per tick. */
 const tokensATick = (units: number): number => Math.round((units * unitTokens) / ticksASecond);
-/** The protocol lets no request cost more than a full bucket. */
+/**
+ * One second's tokens, but at least one unit: the protocol lets no request cost more than a full
+ * bucket.
+ */
 const aSecond = (units: number): number => Math.max(unitTokens, tokensATick(units) * ticksASecond);
 
-/** `share`: of a partition, in units a second; may be a fraction. */
+/**
+ * The bucket limits for a partition whose allocated rate is `share` units per second, possibly a
+ * fraction.
+ */
 export function limitsOf(share: Tokens): PartitionLimits {
   const units = each((kind) => Math.min(share[kind], partitionMax[kind]));
   return {
@@ -36,7 +43,7 @@ export function limitsOf(share: Tokens): PartitionLimits {
   };
 }
 
-/** A node is provisioned for all that it has allocated, and has more to spare for bursts. */
+/** A node's capacity covers everything that it has allocated, plus headroom for bursts. */
 export function nodeLimits(allocated: Tokens): { readonly cap: Tokens; readonly rate: Tokens } {
   const units = each((kind) => nodeUnits[kind] + allocated[kind]);
   return {

@@ -1,10 +1,12 @@
 /**
- * `PartitionAdmission` at a storage node, driven by the requests that come. What must hold: every
- * bucket changes by an action of src/protocol/partitionAdmission.ts alone.
+ * Runs the `PartitionAdmission` protocol on a storage node, driven by incoming requests.
  *
- * An action of a partition reads and changes that partition's buckets and the node's, so each has a
- * state of its own here, and the node's bucket goes from one to the other: a request costs the same
- * however many partitions there are. A partition that rests is filled when it is asked for.
+ * Invariant: Buckets change only through the actions of src/protocol/partitionAdmission.ts.
+ *
+ * An action reads and changes only one partition's buckets and the node's bucket. Each partition
+ * therefore has its own protocol state, into which the node's bucket is copied when needed, so that
+ * the cost of a request does not depend on the number of partitions. An idle partition is refilled
+ * lazily, on its next request.
  */
 import {
   admitAllocated,
@@ -28,22 +30,25 @@ import type {
 } from '../../protocol/partitionAdmission.ts';
 import { limitsOf, nodeLimits, partitionMax, tickMs, ticksASecond, unitTokens } from './limits.ts';
 
-/** So many units of time a node may leave its buckets unfilled. */
+/** The most ticks for which a node may leave its buckets without a refill. */
 const lagMax = 10;
-/** A greater share stays in force for so long after it was last told: endpoints learn of it one by one. */
+/**
+ * A higher share stays in force for this many ticks after a request last carried it, because
+ * endpoints learn of a new share at different times.
+ */
 const shareTicks = 20;
 
 export interface Asked {
-  /** Of the group, and the way in which this node serves it. */
+  /** Identifies the group, and whether this node serves it as leader or as follower. */
   readonly partition: string;
-  /** Grows with each leader. */
+  /** Increases with each new leader. */
   readonly term: number;
-  /** The nodes that write what this one writes. */
+  /** The nodes that replicate this partition's writes. */
   readonly followers: readonly string[];
   readonly kind: Kind;
   /** In tokens. */
   readonly cost: number;
-  /** The partition's, in units a second. */
+  /** The partition's allocated rate, in units per second. */
   readonly share: number;
 }
 
@@ -54,8 +59,9 @@ interface Partition {
   state: State;
   tick: number;
   share: Tokens;
-  readonly toldTick: Record<Kind, number>;
-  /** What was admitted beyond a full bucket, in tokens. */
+  /** The last tick in which a request carried at least the current share. */
+  readonly shareSeenTick: Record<Kind, number>;
+  /** The debt in tokens: the part of admitted requests' costs that exceeded a full bucket. */
   readonly owed: Record<Kind, number>;
 }
 
@@ -64,16 +70,21 @@ const none: Tokens = { read: 0, write: 0 };
 export interface PartitionBucketsOptions {
   readonly node: string;
   readonly nowMs: () => number;
-  /** Above what earlier runs of this node had: of the wall clock. */
+  /**
+   * The wall-clock start time. It seeds report numbers, so it must exceed those of earlier runs.
+   */
   readonly startedMs: number;
 }
 
 export class PartitionBuckets {
   readonly #o: PartitionBucketsOptions;
   readonly #partitions = new Map<string, Partition>();
-  /** The node's own bucket; it leads nothing by itself. */
+  /** Holds the node's own bucket. This state leads no partitions. */
   #node: State;
-  /** What leaders elsewhere had written, by their partitions: a state with all would be copied for each. */
+  /**
+   * The write totals that leaders on other nodes have charged, by partition. They are stored
+   * outside the protocol state, which would otherwise be copied whole for each charge.
+   */
   readonly #heard = new Map<string, Total>();
   #nodeSetup: Setup;
   #nodeTick: number;
@@ -96,7 +107,7 @@ export class PartitionBuckets {
     return { self, nodeCap, nodeRate, lagMax, firstReport, led };
   }
 
-  /** By all partitions here, in units a second. */
+  /** The sum of the shares of all partitions on this node, in units per second. */
   #allocated(): Tokens {
     const sum = { ...none };
     for (const { share } of this.#partitions.values()) {
@@ -113,7 +124,7 @@ export class PartitionBuckets {
     this.#node = refilled(this.#node, elapsed, this.#nodeSetup);
   }
 
-  /** With its time credited, and the node's bucket as it is now. */
+  /** The partition's state, refilled up to now and with the node's current bucket. */
   #fresh(partition: Partition): State {
     this.#payMeanwhile(partition);
     return this.#at(partition, this.#tick);
@@ -143,8 +154,8 @@ export class PartitionBuckets {
       const { led } = known.setup;
       const same = led[name]!.term === term && isSame(led[name]!.followers, followers);
       const isLess = share < known.share[kind];
-      if (!isLess) known.toldTick[kind] = tick;
-      const isOver = isLess && tick - known.toldTick[kind] > shareTicks;
+      if (!isLess) known.shareSeenTick[kind] = tick;
+      const isOver = isLess && tick - known.shareSeenTick[kind] > shareTicks;
       if (same && !isOver && share <= known.share[kind]) return known;
       const shares = isLess && !isOver ? known.share : { ...known.share, [kind]: share };
       return this.#set(asked, shares, known);
@@ -166,21 +177,21 @@ export class PartitionBuckets {
       state,
       tick,
       share,
-      toldTick: { read: 0, write: 0 },
+      shareSeenTick: { read: 0, write: 0 },
       owed: { read: 0, write: 0 },
     };
-    // A bucket that had no share yet begins as a new partition's does.
+    // A bucket that gets its first share starts full, like that of a new partition.
     const isFirst = known === undefined || known.share[kind] === 0;
     partition.state =
       isFirst && known !== undefined ? filled(state, init(setup), name, kind) : state;
     Object.assign(partition, { setup, share });
-    partition.toldTick[kind] = tick;
+    partition.shareSeenTick[kind] = tick;
     this.#partitions.set(name, partition);
     this.#nodeSetup = this.#setupOf({});
     return partition;
   }
 
-  /** Decides on a request, and charges what is admitted. */
+  /** Admits or throttles a request, and charges for an admitted one. */
   admit(asked: Asked): Outcome {
     const partition = this.#partitionOf(asked);
     const { partition: name, kind } = asked;
@@ -207,13 +218,17 @@ export class PartitionBuckets {
       throttle(state, request, setup);
     const reply = step?.outputs.at(-1);
     if (step === undefined || reply?.kind !== 'reply')
-      throw new Error('partitionBuckets: a refilled partition answers every request');
+      throw new Error('partitionBuckets: a refilled partition must decide every request');
     this.#keep(partition, step.state);
     if (step.outputs.length > 1) this.#changed.add(request.partition);
     return reply.outcome;
   }
 
-  /** Second by second: the ceiling holds one second, so that a long rest would pay no more than a short one. */
+  /**
+   * Repays debt for the time that has passed, one second at a time. The ceiling bucket holds only
+   * one second's tokens, so a single refill would repay no more after a long idle period than a
+   * short one.
+   */
   #payMeanwhile(partition: Partition): void {
     const { owed, setup } = partition;
     while (owed.read + owed.write > 0 && partition.tick + ticksASecond < this.#tick) {
@@ -224,7 +239,10 @@ export class PartitionBuckets {
     }
   }
 
-  /** What one large request took in advance is paid before the next is served. */
+  /**
+   * Repays the debt of an earlier large request before the next is served. Returns false if debt
+   * remains.
+   */
   #payOwed(partition: Partition, name: string, kind: Kind, tick: number): boolean {
     const { owed, setup } = partition;
     const full = setup.led[name]!.limits.allocatedCap[kind];
@@ -239,13 +257,15 @@ export class PartitionBuckets {
     return true;
   }
 
-  /** What a partition has kept for bursts, in tokens. */
+  /** The tokens that a partition has saved for bursts. */
   kept(name: string, kind: Kind): number {
     const partition = this.#partitions.get(name);
     return partition === undefined ? 0 : this.#fresh(partition).burst[name]![kind];
   }
 
-  /** What the followers of partitions that were written to are to be told, by their nodes. */
+  /**
+   * Returns the pending charge messages for the followers of recently written partitions, by node.
+   */
   takeCharges(): ReadonlyMap<string, readonly ChargeMessage[]> {
     const all = new Map<string, ChargeMessage[]>();
     for (const name of this.#changed) {
@@ -258,7 +278,10 @@ export class PartitionBuckets {
     return all;
   }
 
-  /** A leader elsewhere wrote; gives what it is told of this node. */
+  /**
+   * Handles a charge from a leader on another node. Returns the report of this node's tokens for
+   * it.
+   */
   charged(message: ChargeMessage): ReportMessage | undefined {
     this.#refillNode(this.#tick);
     const { partition } = message;
@@ -277,7 +300,7 @@ export class PartitionBuckets {
     if (step !== undefined) this.#keep(partition!, step.state);
   }
 
-  /** The group is not here any more. */
+  /** Discards a partition that has left this node. */
   forget(partition: string): void {
     this.#partitions.delete(partition);
     this.#changed.delete(partition);
@@ -285,7 +308,10 @@ export class PartitionBuckets {
   }
 }
 
-/** Who hears of a partition for the first time has not served what was written there long before. */
+/**
+ * The assumed previous total on a partition's first charge. This node did not serve the partition's
+ * old writes, so it is charged for at most one second's worth.
+ */
 const lately = ({ term, total }: Total): Total => ({
   term,
   total: Math.max(0, total - partitionMax.write * unitTokens),
@@ -299,7 +325,7 @@ function refilled(state: State, elapsed: number, setup: Setup): State {
   return refill(passed!.state, setup)!.state;
 }
 
-/** One kind of a partition's buckets as `full` has them. */
+/** Replaces a partition's read or write buckets with those of `full`. */
 function filled(state: State, full: State, name: string, kind: Kind): State {
   const of = (bucket: 'allocated' | 'burst'): State['allocated'] => ({
     ...state[bucket],

@@ -1,20 +1,25 @@
 /**
- * The peak of a table on demand: twice as much is served at once. What must hold: a table that grows no
- * faster than to its double in half an hour is not throttled for it.
+ * Tracks the peak throughput of an on-demand table, which may at any time consume twice its earlier
+ * peak.
+ *
+ * Invariant: A table whose traffic at most doubles in half an hour is not throttled.
  */
 import { peakTimes } from './tableLimits.ts';
 
-/** A peak lasts so long at least. */
+/** Rates are averaged over spans of at least this length. */
 const spanMs = 10_000;
-/** After so long what was consumed counts as the table's earlier peak. */
+/** After this long, a measured peak becomes the table's earlier peak. */
 const windowMs = 30 * 60_000;
-/** The first one of a server that takes a table over: the one before it may have seen nearly all of a window. */
+/**
+ * The length of the first window on a server that takes over a table. It is short because the
+ * previous server may have been near the end of its window.
+ */
 const takenOverMs = 60_000;
 
 export class Peak {
-  /** Of earlier windows, in units a second. */
+  /** The peak of all earlier windows, in units per second. */
   #earlier = 0;
-  /** Of this one. */
+  /** The peak of the current window. */
   #highest = 0;
   #windowAtMs: number;
   #spanAtMs: number;
@@ -42,13 +47,13 @@ export class Peak {
     this.#units += units;
   }
 
-  /** The highest rate of any completed span, in units a second. */
+  /** The highest rate of any completed span, in units per second. */
   highest(nowMs: number): number {
     this.#pass(nowMs);
     return Math.max(this.#earlier, this.#highest);
   }
 
-  /** In units a second. */
+  /** The rate that the earlier peak entitles the table to, in units per second. */
   allowed(nowMs: number): number {
     this.#pass(nowMs);
     return this.#earlier * peakTimes;

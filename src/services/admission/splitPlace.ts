@@ -1,20 +1,27 @@
 /**
- * Where a partition that serves too much is split, from the places that it was asked for. What must hold:
- * nothing is split where that helps nobody: one hot item stays hot, and who reads one item after the other
- * is at one place at a time.
+ * Chooses where to split a hot partition, from the key hashes of its recent requests.
+ *
+ * Invariant: A partition is split only if that spreads its load. It does not for a single hot item,
+ * or for a sequential scan, which is at only one key at a time.
  */
 import type { Tokens } from '../../protocol/partitionAdmission.ts';
 import { partitionMax } from './limits.ts';
 
-/** At half of what it may serve: a table on demand may double at once. */
+/**
+ * A partition is hot above half of its limit, because an on-demand table may double its traffic at
+ * once.
+ */
 export const isHot = ({ read, write }: Tokens): boolean =>
   read > partitionMax.read / 2 || write > partitionMax.write / 2;
 
-/** Fewer tell nothing. */
+/** Fewer samples than this are not significant. */
 const placesMin = 32;
-/** Each half takes this part of the requests, or more. */
+/** Each half must receive at least this fraction of the requests. */
 const halfMin = 0.25;
-/** Who goes through the keys in their order has each place after the one before. */
+/**
+ * The access pattern is sequential if more than this fraction of consecutive requests are in key
+ * order.
+ */
 const inOrderMax = 0.9;
 
 const partOf = (count: number, all: number): number => count / all;
@@ -29,7 +36,10 @@ function isInOrder(places: readonly string[]): boolean {
   return partOf(Math.max(up, down), places.length - 1) > inOrderMax;
 }
 
-/** `places`: of the last requests, oldest first. Gives the first place of the upper half. */
+/**
+ * Returns the first key hash of the upper half, or undefined if a split would not help. The
+ * argument lists the key hashes of the most recent requests, oldest first.
+ */
 export function splitPlace(places: readonly string[]): string | undefined {
   if (places.length < placesMin || isInOrder(places)) return undefined;
   const sorted = [...places].sort();

@@ -1,8 +1,13 @@
 /**
- * A server of `GlobalAdmission`: it keeps the buckets of tables for the routers that ask it, and nothing
- * on a disk. What must hold: a bucket grows by an action of src/protocol/globalAdmission.ts alone;
- * whoever asks is answered at once, so that no answer means that there is no server. The spec has one
- * server: where routers change over from another one, its bucket comes along as they saw it last.
+ * The server side of `GlobalAdmission`: it holds each table's token bucket in memory, and grants
+ * tokens to routers (endpoints).
+ *
+ * Invariants:
+ * - A bucket grows only through the actions of src/protocol/globalAdmission.ts.
+ * - Every request is answered at once, so a missing response means that the server is down.
+ *
+ * The spec has a single server. Here, routers that fail over from another server report the level
+ * of its bucket as they last saw it, and the new server continues from there.
  */
 import { advance, grant, init, restart } from '../../protocol/globalAdmission.ts';
 import type { Server } from '../../protocol/globalAdmission.ts';
@@ -11,7 +16,7 @@ import { Peak } from './peak.ts';
 import { restartBudget, setupOf } from './tableLimits.ts';
 import type { TableRate } from './tableLimits.ts';
 
-/** What a server had left, when a router asked it last. */
+/** The level of a server's bucket when a router last contacted it. */
 export interface BucketSeen {
   readonly run: string;
   readonly left: number;
@@ -19,29 +24,32 @@ export interface BucketSeen {
 }
 
 export interface TokensAsk extends TableRate {
-  /** Of the table or index, and the kind of requests. */
+  /** Identifies the table or index, and whether the tokens are for reads or writes. */
   readonly bucket: string;
   readonly router: string;
   readonly number: number;
-  /** Requests that were refused since it last asked. */
+  /** The number of requests that the router throttled since it last asked for tokens. */
   readonly refused: number;
-  /** So many tokens would last it a while. */
+  /** The number of tokens that the router expects to need soon. */
   readonly wanted: number;
-  /** How often another server began anew lately, as the router knows; undefined: it knows none. */
+  /**
+   * The number of recent server restarts or changes that the router saw. Undefined if it has never
+   * reached a server.
+   */
   readonly restarts: number | undefined;
   readonly seen?: BucketSeen | undefined;
 }
 
 export interface TokensAnswer {
-  /** Of this server, since it started. */
+  /** Identifies this run of the server; it changes with every restart. */
   readonly run: string;
-  /** 0: there are none yet. */
+  /** The tokens granted; 0 if none are available yet. */
   readonly tokens: number;
-  /** Then it is to be asked the same again. */
+  /** If no tokens were granted, the delay after which the router should repeat the same request. */
   readonly laterMs?: number;
-  /** Of a table on demand: what it may consume now, in units a second. */
+  /** The table's current rate limit in units per second, which grows for an on-demand table. */
   readonly units: number;
-  /** In the bucket now; a server of an earlier version does not say. */
+  /** The tokens that remain in the bucket. Servers of earlier versions omit this. */
   readonly left?: number;
 }
 
@@ -56,7 +64,10 @@ const bucketsMax = 100_000;
 const laterMsMin = 5;
 const laterMsMax = 1_000;
 
-/** To the most that the other one can have by now. Else each would save up while the other is drawn on. */
+/**
+ * Lowers a bucket to the most that the other server's bucket can hold by now. Otherwise each server
+ * would accumulate tokens while routers draw on the other.
+ */
 function lower(bucket: Bucket, { left, agoMs }: BucketSeen): void {
   const most = left + setupOf(bucket.rate).rate * agoMs;
   if (most < bucket.state.bucket) bucket.state = { ...bucket.state, bucket: most };
@@ -76,7 +87,7 @@ export class TableBuckets {
     const bucket = this.#of(asked);
     const { units } = bucket.rate;
     const setup = setupOf(bucket.rate);
-    // Less than a unit is of no use, and what a router has left of one is lost to it.
+    // Grant whole units only: a router cannot use a fraction of a unit, and would let it expire.
     const whole = Math.floor(bucket.state.bucket / unitTokens) * unitTokens;
     const wanted = Math.max(setup.lowWater, Math.ceil(asked.wanted / unitTokens) * unitTokens);
     const chunk = Math.min(setup.chunk, whole, wanted);
@@ -105,7 +116,8 @@ export class TableBuckets {
       bucket.atMs += elapsed;
     }
     const { isOnDemand } = asked;
-    // What a table on demand grew to under another server only those routers know that were there.
+    // Only some routers know the rate that an on-demand table reached under another server, so keep
+    // the maximum.
     const grown = bucket.rate.isOnDemand ? bucket.rate.units : 0;
     const units = isOnDemand
       ? Math.max(asked.units, grown, bucket.peak.allowed(nowMs))
@@ -123,7 +135,8 @@ export class TableBuckets {
     const rate = { units, isOnDemand };
     const setup = setupOf(rate);
     const restartsLeft = Math.max(0, restartBudget - (restarts ?? 0));
-    // A bucket that was seen goes on, and is no restart: it is lowered to that at once.
+    // A bucket that the router saw on another server continues, and does not count as a restart.
+    // The caller lowers it to the reported level.
     const goesOn = seen !== undefined && seen.run !== this.#run;
     const state =
       restarts === undefined || goesOn
@@ -136,7 +149,7 @@ export class TableBuckets {
     return bucket;
   }
 
-  /** The one that began first: whoever still needs it begins it anew. */
+  /** Evicts the oldest bucket. If it is still in use, the next request creates it again. */
   #forgetOne(): void {
     for (const id of this.#buckets.keys()) {
       this.#buckets.delete(id);

@@ -1,32 +1,34 @@
 /**
- * What a table may consume as a whole, as `GlobalAdmission` wants to be told it: in thousandths of a
- * capacity unit, and in milliseconds. What must hold: a server and its routers make the same of a rate.
+ * The throughput limits of a whole table, in the units of `GlobalAdmission`: thousandths of a
+ * capacity unit, and milliseconds.
+ *
+ * Invariant: A server and its routers derive the same limits from a rate.
  */
 import type { Setup } from '../../protocol/globalAdmission.ts';
 import type { Kind } from '../../protocol/partitionAdmission.ts';
 import { burstSeconds, unitTokens } from './limits.ts';
 
 export interface TableRate {
-  /** Units a second. */
+  /** Capacity units per second. */
   readonly units: number;
-  /** Of a table on demand: it has no burst of its own, and its rate follows what it consumes. */
+  /** An on-demand table saves no burst capacity; instead its rate grows with its consumption. */
   readonly isOnDemand: boolean;
 }
 
-/** A new table on demand serves so much. */
+/** The initial rate of an on-demand table, in units per second. */
 export const onDemandUnits: Readonly<Record<Kind, number>> = { read: 12_000, write: 4_000 };
-/** What it consumed at most, and may consume again at once, so many times. */
+/** An on-demand table may consume this multiple of its earlier peak at once. */
 export const peakTimes = 2;
 
 const lifetimeMs = 4_000;
-/** A router asks no more often. */
+/** The minimum interval between a router's requests for tokens. */
 export const askMs = 5;
-/** A grant is to last about so long: what is not spent in time is lost to the table. */
+/** A grant should last about this long. Tokens that expire unspent are lost to the table. */
 export const chunkMs = 250;
-/** A router asks when its tokens last no longer. */
+/** A router asks for more tokens when those that it has would last less than this long. */
 const lowMs = 2;
 const onDemandSeconds = 5;
-/** A server that is started anew begins full so many times in the time of a burst. */
+/** How often within one burst period a restarted server may start with a full bucket. */
 export const restartBudget = 1;
 
 export function setupOf({ units, isOnDemand }: TableRate): Setup {
@@ -41,7 +43,7 @@ export function setupOf({ units, isOnDemand }: TableRate): Setup {
     lifetime: lifetimeMs,
     askInterval: askMs,
     restartBudget,
-    // A router is another one each time that it starts.
+    // A router has a new name each time it starts, so its request numbers can start from 0.
     lastNumber: 0,
   };
 }

@@ -1,6 +1,8 @@
 /**
- * What routers ask the servers of tables, and are answered, as texts: a question is a key of no group. What
- * must hold: what is read is what was written, whoever sent it.
+ * Encodes routers' token requests and decodes servers' responses. A request travels as the key of a
+ * read that is addressed to no group.
+ *
+ * Invariant: Decoding validates its input, whichever process sent it.
  */
 import { z } from 'zod/v3';
 import type { TokensAnswer, TokensAsk } from './tableBuckets.ts';
@@ -31,7 +33,7 @@ const answerSchema = z.object({
   left: count.optional(),
 });
 
-/** What a node wrote as JSON; undefined: it is none. */
+/** Parses and validates JSON from another node. Returns undefined if it is invalid. */
 export function read<T>(schema: z.ZodType<T>, text: string): T | undefined {
   try {
     return schema.parse(JSON.parse(text));
@@ -40,12 +42,15 @@ export function read<T>(schema: z.ZodType<T>, text: string): T | undefined {
   }
 }
 
-/** Undefined: it asks for something else. */
+/** Returns undefined if the key is not a token request. */
 export const askedIn = (key: string): TokensAsk | undefined =>
   key.startsWith(serverMark)
     ? (read(askSchema, key.slice(serverMark.length)) as TokensAsk | undefined)
     : undefined;
 
-/** Undefined: a node of an earlier version answered, which has no server. */
+/**
+ * Returns undefined if the response comes from a node of an earlier version, which has no token
+ * server.
+ */
 export const readTokens = (text: string | null): TokensAnswer | undefined =>
   text === null ? undefined : (read(answerSchema, text) as TokensAnswer | undefined);

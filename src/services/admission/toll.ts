@@ -1,19 +1,28 @@
 /**
- * What a request pays to the partition that serves it, as bytes. What must hold: a node that knows no
- * tolls is sent none.
+ * The capacity charge that a request carries to the partition that serves it, and its wire
+ * encoding.
+ *
+ * Invariant: A node that does not support charges is never sent one.
  */
 import type { ByteReader, ByteWriter } from '../../world/bytes.ts';
 
 export interface Toll {
-  /** In tokens: see limits.ts. */
+  /** In tokens; see limits.ts. */
   readonly cost: number;
-  /** Of its kind, what the partition may serve, in thousandths of a unit a second. */
+  /**
+   * The partition's allocated rate for this kind of request, in thousandths of a unit per second.
+   */
   readonly share: number;
-  /** What the partition cannot pay is refused; else it is only counted. */
+  /**
+   * If true, the request is throttled when the partition cannot pay. Otherwise it is only counted.
+   */
   readonly isHeld: boolean;
 }
 
-/** Asked for as a key of no group: a node that answers by the same takes tolls. */
+/**
+ * A client probes for support by reading this key in no group. A node that supports charges echoes
+ * it.
+ */
 export const tollKey = 'toll';
 
 export function writeToll(to: ByteWriter, { cost, share, isHeld }: Toll): void {

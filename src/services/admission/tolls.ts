@@ -1,7 +1,9 @@
 /**
- * What an endpoint's requests pay: tokens of their table, from a server of `GlobalAdmission`, and a toll at
- * the partition that serves them. What must hold: what a request turns out to have consumed is charged, if
- * not with itself then with the next one.
+ * Admission control at an endpoint. A request pays twice: with its table's tokens, which come from
+ * a `GlobalAdmission` server, and with a capacity charge at the partition that serves it.
+ *
+ * Invariant: All capacity that a request turns out to have consumed is charged, either with that
+ * request or with the next one.
  */
 import type { Kind } from '../../protocol/partitionAdmission.ts';
 import type { Clock } from '../../world/clock.ts';
@@ -14,16 +16,16 @@ import type { TableRate } from './tableLimits.ts';
 import { TableTokens } from './tableTokens.ts';
 import type { Toll } from './toll.ts';
 
-/** A table, or a global index, as far as one kind of requests goes. */
+/** The read or the write capacity of a table or global index. */
 export interface Payer extends TableRate {
-  /** Its id. */
+  /** The ID of the table or index. */
   readonly id: string;
   readonly kind: Kind;
-  /** In how many partitions it stands. */
+  /** The number of its partitions. */
   readonly partitions: number;
 }
 
-/** `partition`: the table has capacity left, and what the request goes to has not. */
+/** `by` is `partition` if the table has capacity left but the request's partition does not. */
 export class Throttled extends Error {
   override readonly name = 'Throttled';
   readonly by: 'table' | 'partition';
@@ -34,26 +36,26 @@ export class Throttled extends Error {
   }
 }
 
-/** A request on its way to a partition. */
+/** A request that was sent to a partition. */
 export interface Sent {
   readonly group: number;
-  /** What its table has paid for it. */
+  /** The capacity units that the table paid for the request. */
   readonly units: number;
   readonly toll: Toll;
 }
 
-/** A rate that a table or index is known to support, in units a second. */
+/** A rate that a table or index is known to support, in units per second. */
 export type ReachedRate = Pick<Payer, 'id' | 'kind' | 'units'>;
 
 export interface TollsOptions {
   readonly clock: Clock;
-  /** Of this endpoint, and of this start of it. */
+  /** A name that is unique to this run of this endpoint. */
   readonly router: string;
-  /** What is beyond the limits is refused; else it is only counted. */
+  /** If true, requests above the limits are throttled. Otherwise they are only counted. */
   readonly isHeld: boolean;
-  /** The nodes that may have a server. */
+  /** The nodes that may run a token server. */
   readonly servers: readonly string[];
-  /** Undefined: there is none, or it does not answer. */
+  /** Resolves to undefined if the node has no token server or does not respond. */
   readonly ask: (server: string, asked: TokensAsk) => Promise<TokensAnswer | undefined>;
 }
 
@@ -66,9 +68,9 @@ export function payerIn(bucket: string): Pick<Payer, 'id' | 'kind'> {
 }
 
 const shareOf = (units: number): number => Math.ceil(units * 1_000);
-/** A server that did not answer is left alone for so long, if there is another. */
+/** A server that did not respond is skipped for this long. */
 const awayMs = 5_000;
-/** A table that nobody has used for so long is forgotten: it may be gone. */
+/** A table that is unused for this long is evicted, since it may be deleted. */
 const idleMs = 3_600_000;
 
 const peaksMax = 10_000;
@@ -78,9 +80,12 @@ export class Tolls {
   readonly #ring: HashRing;
   readonly #away = new Map<string, number>();
   readonly #tables = new Map<string, TableTokens>();
-  /** Of groups, and of each kind: what was consumed there and not charged yet. */
+  /** The tokens that were consumed but not yet charged, by kind of request and by group. */
   readonly #owed = { read: new Map<number, number>(), write: new Map<number, number>() };
-  /** By table or index, if nothing is throttled: then no server sees what they consume. */
+  /**
+   * Peaks by table or index. Used only if throttling is off, since no server then sees the
+   * consumption.
+   */
   readonly #peaks = { read: new Map<string, Peak>(), write: new Map<string, Peak>() };
   #tidiedMs = 0;
 
@@ -93,7 +98,7 @@ export class Tolls {
     return this.#o.isHeld;
   }
 
-  /** Gives what a request is to bring to its partition. Throws `Throttled`. */
+  /** Takes tokens from the table, and returns the charge for the partition. Throws `Throttled`. */
   take(payer: Payer, units: number): Toll | Promise<Toll> {
     const cost = Math.round(units * unitTokens);
     const taken = this.#tokensOf(payer).take(cost);
@@ -105,17 +110,17 @@ export class Tolls {
   #toll({ kind, units, partitions }: Payer, cost: number, taken: string): Toll {
     if (taken === 'throttled') throw new Throttled('table');
     const most = partitionMax[kind];
-    // Where nobody looks after the whole table each partition is held to its part of it.
+    // If no server enforces the table's limit, each partition is limited to an equal share of it.
     const share = shareOf(taken === 'alone' ? Math.min(most, units / partitions) : most);
     return { cost, share, isHeld: true };
   }
 
-  /** Where nothing is held to its limits. */
+  /** Returns a charge that the partition only counts, for use when throttling is off. */
   counted(group: number, kind: Kind, units: number): Toll {
     return this.at(group, kind, { cost: Math.round(units * unitTokens), share: 0, isHeld: false });
   }
 
-  /** Measures the consumption of a table that is not throttled. */
+  /** Measures a table's consumption when throttling is off. */
   measure({ id, kind }: Payer, units: number): void {
     if (this.#o.isHeld || units <= 0) return;
     const peaks = this.#peaks[kind];
@@ -129,8 +134,9 @@ export class Tolls {
   }
 
   /**
-   * The rates above a new on-demand table's. Under throttling these are the rates that the servers
-   * allow: a measured one includes bursts, and allowing it would let a table grow without waiting.
+   * The rates that exceed those of a new on-demand table. With throttling on, these are the rates
+   * that the servers allow: a measured rate includes bursts, and allowing it would let a table grow
+   * without waiting.
    */
   reachedRates(): readonly ReachedRate[] {
     const nowMs = this.#o.clock.nowMs();
@@ -145,7 +151,7 @@ export class Tolls {
       .filter(({ kind, units }) => units > onDemandUnits[kind]);
   }
 
-  /** With what was consumed there before and not charged. */
+  /** Adds the group's outstanding debt to a charge, and clears that debt. */
   at(group: number, kind: Kind, toll: Toll): Toll {
     const owed = this.#owed[kind].get(group);
     if (owed === undefined) return toll;
@@ -153,7 +159,10 @@ export class Tolls {
     return { ...toll, cost: toll.cost + owed };
   }
 
-  /** Its partition did not serve it: the table has consumed nothing, and what was owed there still is. */
+  /**
+   * Handles a request that its partition did not serve: refunds the table's tokens, and restores
+   * the debt that the charge included.
+   */
   refused(payer: Payer, { group, units, toll }: Sent): void {
     const cost = Math.round(units * unitTokens);
     this.#oweAt(group, payer.kind, toll.cost - cost);
@@ -165,7 +174,7 @@ export class Tolls {
     if (cost > 0) owed.set(group, (owed.get(group) ?? 0) + cost);
   }
 
-  /** A request consumed more than it paid for. */
+  /** Records that a request consumed `units` more than it paid for. */
   owe(payer: Payer, group: number, units: number): void {
     if (units <= 0) return;
     this.measure(payer, units);
@@ -174,7 +183,7 @@ export class Tolls {
     if (this.#o.isHeld) this.#tokensOf(payer).owe(cost);
   }
 
-  /** For what no request brings to a partition. */
+  /** Charges the table or index for consumption that no request carries to a partition. */
   charge(payer: Payer, units: number): void {
     this.measure(payer, units);
     if (this.#o.isHeld && units > 0) this.#tokensOf(payer).charge(Math.round(units * unitTokens));

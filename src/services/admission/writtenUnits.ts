@@ -1,13 +1,15 @@
 /**
- * What a write consumed that nobody looks at: its endpoint is told so much of the items before and after
- * it, in place of an item. What must hold: no stored text of an item reads like that.
+ * Reports the capacity of a write whose caller does not need the old item. In place of that item,
+ * the leader returns the write units of the larger of the old and the new item.
+ *
+ * Invariant: No stored item has the same form as such a report.
  */
 import { attributesBytes } from '../../item/size.ts';
 import { readStored } from '../../item/storedText.ts';
 
 const mark = '=';
 const unitBytes = 1_024;
-/** No text so short has more than a unit, whatever its characters are. */
+/** A text of at most this length never exceeds one unit, whatever characters it contains. */
 const shortLength = 340;
 
 const bytesOf = (text: string | null): number =>
@@ -18,6 +20,6 @@ export function writtenUnitsText(before: string | null, after: string | null): s
   return `${mark}${Math.max(1, Math.ceil(bytes / unitBytes))}`;
 }
 
-/** Undefined: it is no such text. */
+/** Returns undefined if the text is not a report of write units. */
 export const writtenUnitsIn = (text: string): number | undefined =>
   text.startsWith(mark) ? Number(text.slice(mark.length)) : undefined;
