@@ -1,6 +1,7 @@
 /**
- * Customer-facing alarms: their rules, and which of them stand. What must hold: an alarm is raised at the first
- * look at which its rule holds, and does not come and go with every look.
+ * Customer-facing alarms: their rules, and the set of active alarms.
+ *
+ * Invariant: An alarm is raised at the first evaluation at which its rule holds, and does not flap.
  *
  * Alarms use a sliding window to fire promptly, and a 99% threshold so that a three-second failover
  * pages no one.
@@ -9,22 +10,24 @@ import { availabilityOf, kinds, percent } from './counts.ts';
 import type { Counts, Kind } from './counts.ts';
 import type { RegionTrouble } from './report.ts';
 
-/** A failover stops a group for less than a hundredth of five minutes. */
+/** A failover stops a group for less than 1% of five minutes. */
 export const availabilityMin = 0.99;
-/** Fewer say nothing, however few requests there were. */
+/** Fewer failures than this raise no alarm, however few requests there were. */
 const failedMin = 5;
 export const silentMs = 60_000;
-/** An alarm ends when its rule has not held for so long. */
+/** An alarm clears once its rule has not held for this long. */
 export const calmMs = 60_000;
 const endedMax = 20;
 
 /**
- * By who observed it: the endpoints, for all tables or one; the clients of a table; the canary of a zone; the
- * endpoints that replicate to another region.
+ * Rules are named after what is observed: the endpoints' counts for all tables or for one, the
+ * counts of a table's clients, a zone's canary (failing or silent), or replication to another
+ * region.
  */
 const rules = ['service', 'table', 'clients', 'canary', 'silent', 'region'] as const;
 export type Rule = (typeof rules)[number];
 
+/** A rule that holds now, which raises or sustains an alarm. */
 export interface Finding {
   readonly rule: Rule;
   /** A table, zone or region; '' for the service. */
@@ -34,7 +37,7 @@ export interface Finding {
 }
 
 export interface Alarm extends Finding {
-  /** Both of the wall clock. */
+  /** Both times are on the wall clock. */
   readonly sinceMs: number;
   readonly untilMs?: number;
 }
@@ -46,7 +49,7 @@ const whose: Record<Exclude<Rule, 'silent' | 'region'>, (subject: string) => str
   canary: (zone) => `of the canary in ${zone}`,
 };
 
-/** `lately`: the counts of the last five minutes. */
+/** Returns a finding for reads or writes whose availability in the last five minutes is too low. */
 export function failing(rule: keyof typeof whose, subject: string, lately: Counts): Finding[] {
   return kinds.flatMap((kind) => {
     const { requests, failed } = lately[kind];
@@ -71,34 +74,34 @@ export function regionFailing({ region, lagMs, why }: RegionTrouble): Finding {
 }
 
 export class Alarms {
-  /** The newest first. */
+  /** Recently cleared alarms, newest first. */
   ended: readonly Alarm[] = [];
-  readonly #standing = new Map<string, { readonly alarm: Alarm; readonly heldMs: number }>();
+  readonly #standing = new Map<string, { readonly alarm: Alarm; readonly lastFoundMs: number }>();
   readonly #changed: (alarm: Alarm) => void;
 
-  /** `changed` is told of each that is raised, and of each that ends. */
+  /** The callback is invoked whenever an alarm is raised or cleared. */
   constructor(changed: (alarm: Alarm) => void) {
     this.#changed = changed;
   }
 
-  /** The widest first. */
+  /** The active alarms, those with the widest scope first. */
   get standing(): readonly Alarm[] {
     const all = [...this.#standing.values()].map(({ alarm }) => alarm);
     return all.sort((a, b) => rules.indexOf(a.rule) - rules.indexOf(b.rule));
   }
 
-  /** `found`: all whose rules hold now. */
+  /** Raises and clears alarms, given the findings of all rules that hold now. */
   look(found: readonly Finding[], nowMs: number): void {
     for (const finding of found) {
       const key = `${finding.rule} ${finding.subject} ${finding.kind}`;
       const before = this.#standing.get(key)?.alarm;
       const alarm = { ...finding, sinceMs: before?.sinceMs ?? nowMs };
-      this.#standing.set(key, { alarm, heldMs: nowMs });
+      this.#standing.set(key, { alarm, lastFoundMs: nowMs });
       if (before === undefined) this.#changed(alarm);
     }
-    for (const [key, { alarm, heldMs }] of this.#standing) {
+    for (const [key, { alarm, lastFoundMs }] of this.#standing) {
       // The clock may have been set back.
-      if (Math.abs(nowMs - heldMs) < calmMs) continue;
+      if (Math.abs(nowMs - lastFoundMs) < calmMs) continue;
       const ended = { ...alarm, untilMs: nowMs };
       this.#standing.delete(key);
       this.ended = [ended, ...this.ended].slice(0, endedMax);

@@ -1,6 +1,10 @@
 /**
- * How available a region is, from all that is reported to its control plane, and the alarms that follow. What
- * must hold: a batch counts once, for the time in which it was counted; memory is bounded whoever reports what.
+ * Computes a region's availability from the reports that its control plane receives, and raises
+ * alarms.
+ *
+ * Invariants:
+ * - A batch is counted once, at the time when its requests were made.
+ * - Memory is bounded, whatever is reported.
  *
  * Reports are numbered and dated to tolerate duplicates and delay. They are aggregated in memory,
  * because a table would share the outage.
@@ -15,26 +19,35 @@ import { regionsMax } from './report.ts';
 import type { Batch, CanaryReport, RegionTrouble, SentReport } from './report.ts';
 import { Series, windowMs } from './series.ts';
 
-/** A day. */
+/** One day of five-minute windows. */
 export const serviceWindows = 288;
-/** Two hours. */
+/** Two hours of five-minute windows. */
 export const tableWindows = 24;
-/** Further ones count for the service alone, until one has not been asked for as long as its windows go back. */
+/**
+ * Further tables count only toward the service, until a tracked one has been idle for all its
+ * windows.
+ */
 export const tablesMax = 2_500;
-/** Whoever was heard longest ago is forgotten: a batch that he sends again then counts twice. */
+/**
+ * The reporter that has been silent the longest is evicted. A batch that it resends then counts
+ * twice.
+ */
 const reportersMax = 20_000;
 const lookMs = 5_000;
 
 export interface Figures {
-  /** Of the five minutes that end now. */
+  /** The counts of the last five minutes. */
   readonly lately: Counts;
-  /** The mean of the windows that are kept, since the control plane began. */
+  /** The mean availability over the retained windows, since the control plane started. */
   readonly mean: Readonly<Record<Kind, number>>;
-  /** The oldest first, null where nothing was asked; only for who asks for them. */
+  /**
+   * The counts per window, oldest first; null for a window without requests. Included only on
+   * request.
+   */
   readonly windows?: readonly (Counts | null)[];
 }
 
-/** As the endpoints count it, and as clients do, if any report. */
+/** Availability as the endpoints count it (`served`), and as clients do, if any of them report. */
 export interface Seen {
   readonly served?: Figures | undefined;
   readonly clients?: Figures | undefined;
@@ -42,71 +55,78 @@ export interface Seen {
 
 export interface CanaryStatus extends Figures {
   readonly zone: string;
-  /** Since its last report, or since the control plane began. */
+  /** The time since the canary's last report, or since the control plane started. */
   readonly silentMs: number;
+  /** Whether the canary has ever reported. */
   readonly isHeard: boolean;
-  /** Of its last failure. */
+  /** The reason for the canary's last failure. */
   readonly why: string;
 }
 
 export interface AvailabilityStatus {
-  /** Of the wall clock. */
+  /** Wall-clock time. */
   readonly nowMs: number;
   readonly service: Seen;
-  /** The least available first. */
+  /** Sorted with the least available table first. */
   readonly tables: readonly (Seen & { readonly table: string })[];
   readonly canaries: readonly CanaryStatus[];
   readonly alarms: readonly Alarm[];
-  /** The last that have ended, the newest first. */
+  /** Recently cleared alarms, newest first. */
   readonly ended: readonly Alarm[];
 }
 
 export interface AvailabilityOptions {
   readonly clock: Clock;
-  /** Of the wall clock. */
+  /** Wall-clock time. */
   readonly nowMs: () => number;
-  /** All that the region has. */
+  /** All zones of the region. */
   readonly zones: readonly string[];
-  /** The zones that must have a canary. Any other one is missed once it was heard, unless it was asked to end. */
+  /**
+   * The zones that must have a canary. A canary in any other zone is expected to keep reporting
+   * once it has started, until it reports an orderly shutdown.
+   */
   readonly canaries: readonly string[];
-  /** Told of each alarm that is raised, and of each that ends. */
+  /** Called whenever an alarm is raised or cleared. */
   readonly changed: (alarm: Alarm) => void;
 }
 
 interface Canary {
   readonly series: Series;
-  heardMs: number;
+  lastReportMs: number;
   isHeard: boolean;
   why: string;
 }
 
-/** The least of its figures for the last five minutes. */
+/** The lower of the endpoints' and the clients' availability in the last five minutes. */
 export const worstOf = ({ served, clients }: Seen): number =>
   Math.min(...[served, clients].map((each) => (each ? availabilityOf(together(each.lately)) : 1)));
 
 export class Availability {
   readonly #o: AvailabilityOptions;
-  readonly #beganMs: number;
-  /** Both by the names of tables, and `wholeService`. */
+  readonly #startedMs: number;
+  /** Both maps are keyed by table name or `wholeService`. */
   readonly #served = new Map<string, Series>();
   readonly #clients = new Map<string, Series>();
   readonly #canaries = new Map<string, Canary>();
-  /** The number of the last batch of each. */
+  /** The number of each reporter's last batch. */
   readonly #reporters = new Map<string, number>();
-  /** Reported since the last look. Endpoints repeat these while they last, well within `calmMs`. */
+  /**
+   * Problems reported since the last evaluation. Endpoints repeat them while they last, well within
+   * the time after which an alarm clears.
+   */
   readonly #regions = new Map<string, RegionTrouble>();
   readonly #alarms: Alarms;
   readonly #timer: Timer;
 
   constructor(o: AvailabilityOptions) {
     this.#o = o;
-    this.#beganMs = o.nowMs();
+    this.#startedMs = o.nowMs();
     this.#alarms = new Alarms(o.changed);
     for (const zone of o.canaries) this.#canaryOf(zone);
     this.#timer = o.clock.every(lookMs, () => this.#look());
   }
 
-  /** Throws `BadReport`. */
+  /** Validates and counts a report. Throws `BadReport`. */
   take(json: unknown): void {
     const report = readSentReport(json);
     if (report.by === 'canary') return this.#takeOfCanary(report);
@@ -122,7 +142,7 @@ export class Availability {
     const { zones, canaries, clock } = this.#o;
     if (!zones.includes(report.zone)) throw new BadReport(`the zones are ${zones.join(', ')}`);
     const canary = this.#canaryOf(report.zone);
-    canary.heardMs = clock.nowMs();
+    canary.lastReportMs = clock.nowMs();
     canary.isHeard = true;
     canary.why = report.why;
     for (const { ageMs, rows } of this.#newIn(report))
@@ -133,7 +153,7 @@ export class Availability {
   #canaryOf(zone: string): Canary {
     const canary = this.#canaries.get(zone) ?? {
       series: new Series(serviceWindows),
-      heardMs: this.#o.clock.nowMs(),
+      lastReportMs: this.#o.clock.nowMs(),
       isHeard: false,
       why: '',
     };
@@ -168,12 +188,12 @@ export class Availability {
   *#findings(nowMs: number): Iterable<Finding> {
     for (const [table, series] of this.#served)
       yield* failing(table === wholeService ? 'service' : 'table', table, series.lately(nowMs));
-    // A client speaks for its own tables, never for the service.
+    // A client's report can raise alarms for its own tables, but never for the service.
     for (const [table, series] of this.#clients)
       if (table !== wholeService) yield* failing('clients', table, series.lately(nowMs));
-    for (const [zone, { series, heardMs }] of this.#canaries) {
+    for (const [zone, { series, lastReportMs }] of this.#canaries) {
       yield* failing('canary', zone, series.lately(nowMs));
-      if (this.#o.clock.nowMs() - heardMs > silentMs) yield silent(zone);
+      if (this.#o.clock.nowMs() - lastReportMs > silentMs) yield silent(zone);
     }
     for (const trouble of this.#regions.values()) yield regionFailing(trouble);
   }
@@ -182,7 +202,7 @@ export class Availability {
     this.#look();
     const nowMs = this.#o.nowMs();
     const figures = (series: Series): Figures =>
-      figuresOf(series, { nowMs, beganMs: this.#beganMs, withWindows });
+      figuresOf(series, { nowMs, startedMs: this.#startedMs, withWindows });
     const seen = (table: string): Seen => {
       const [served, clients] = [this.#served.get(table), this.#clients.get(table)];
       return { served: served && figures(served), clients: clients && figures(clients) };
@@ -190,8 +210,8 @@ export class Availability {
     const names = new Set([...this.#served.keys(), ...this.#clients.keys()]);
     names.delete(wholeService);
     const tables = [...names].sort().map((table) => ({ table, ...seen(table) }));
-    const canaries = [...this.#canaries].map(([zone, { series, heardMs, isHeard, why }]) => {
-      return { zone, silentMs: this.#o.clock.nowMs() - heardMs, isHeard, why, ...figures(series) };
+    const canaries = [...this.#canaries].map(([zone, { series, lastReportMs, isHeard, why }]) => {
+      return { zone, silentMs: this.#o.clock.nowMs() - lastReportMs, isHeard, why, ...figures(series) };
     });
     return {
       nowMs,
@@ -216,10 +236,10 @@ function seriesIn(all: Map<string, Series>, table: string): Series | undefined {
 
 function figuresOf(
   series: Series,
-  o: { readonly nowMs: number; readonly beganMs: number; readonly withWindows: boolean },
+  o: { readonly nowMs: number; readonly startedMs: number; readonly withWindows: boolean },
 ): Figures {
   const windows = series.windows(o.nowMs);
-  const watched = Math.floor(o.nowMs / windowMs) - Math.floor(o.beganMs / windowMs) + 1;
+  const watched = Math.floor(o.nowMs / windowMs) - Math.floor(o.startedMs / windowMs) + 1;
   const known = windows.filter((counts, i) => counts !== null || i >= windows.length - watched);
   const meanOf = (kind: Kind): number => {
     const lost = known.map((counts) => (counts === null ? 0 : 1 - availabilityOf(counts[kind])));

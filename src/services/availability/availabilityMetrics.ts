@@ -1,4 +1,8 @@
-/** Availability and alarms as Prometheus reads them. What must hold: what is no longer so is no longer told. */
+/**
+ * Exports availability and alarms as Prometheus gauges.
+ *
+ * Invariant: A series disappears as soon as its table, canary or alarm is no longer in the status.
+ */
 import { Gauge } from 'prom-client';
 import type { Registry } from 'prom-client';
 import type { AvailabilityStatus, Figures, Seen } from './availability.ts';

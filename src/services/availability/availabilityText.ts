@@ -1,4 +1,4 @@
-/** Alarms and availability as `triad status` shows them. */
+/** Formats alarms and availability for `triad status`. */
 import type { AvailabilityStatus, Figures } from './availability.ts';
 import { worstOf } from './availability.ts';
 import { silentMs } from './alarms.ts';
@@ -40,7 +40,7 @@ const rowOf = (figures: Figures | undefined, about: string): readonly string[] =
         ),
       ];
 
-/** Of tables, only those at which something has failed. */
+/** The availability table. It lists only those tables that had failures. */
 export function availabilityLines(status: AvailabilityStatus): readonly string[] {
   const { service, tables, canaries } = status;
   const ofCanaries = canaries.flatMap((canary) => {

@@ -1,6 +1,10 @@
 /**
- * A customer who never rests: each second it writes an item through the public endpoint, and reads it back. What
- * must hold: it asks as often in an outage as on a good day, and an answer that is wrong is a failure too.
+ * A synthetic client that writes an item through the public endpoint every second, and reads it
+ * back.
+ *
+ * Invariants:
+ * - The canary probes at the same rate during an outage as at any other time.
+ * - A wrong value counts as a failure.
  */
 import type { Clock, Timer } from '../../world/clock.ts';
 import type { Kind } from './counts.ts';
@@ -9,17 +13,17 @@ import type { CanaryReport, Report } from './report.ts';
 import { Reporter } from './reporter.ts';
 
 export const canaryTable = 'triad-canary';
-/** A failover takes half of it. */
+/** The request timeout, which is twice as long as a failover takes. */
 export const patienceMs = 5_000;
 const probeMs = 1_000;
 const reportMs = 5_000;
-/** They spread over the partitions; a probe is over before its key is used again. */
+/** Several keys spread the probes over partitions, and each probe ends before its key is reused. */
 const keys = 16;
-/** So long its table may take to be made. */
+/** The time allowed for creating the canary's table. */
 const makingMs = 60_000;
 
 export interface Answer {
-  /** The name of an error without `Exception`, or what came in place of an answer. */
+  /** The error's name without `Exception`, or the reason why no response came. */
   readonly error?: string;
   readonly json: Readonly<Record<string, unknown>>;
 }
@@ -27,11 +31,13 @@ export interface Answer {
 export interface CanaryOptions {
   readonly zone: string;
   readonly clock: Clock;
-  /** Rejects where no answer comes that can be read. */
+  /** Calls a DynamoDB operation. Rejects if no readable response arrives. */
   readonly ask: (operation: string, request: object) => Promise<Answer>;
-  /** To the control plane, and not through the endpoint: that may be what fails. */
+  /** Sends a report directly to the control plane, because the endpoint may be what is failing. */
   readonly send: (report: CanaryReport) => Promise<void>;
-  /** Told why, when probes begin to fail, and undefined when they succeed again. */
+  /**
+   * Called with the reason when probes start to fail, and with undefined when they succeed again.
+   */
   readonly changed: (why: string | undefined) => void;
 }
 
@@ -52,7 +58,7 @@ export class Canary {
   readonly #o: CanaryOptions;
   readonly #reporter: Reporter;
   readonly #timer: Timer;
-  /** By key: the last probe of another run that was read in place of this one's. */
+  /** For each key, the last probe of another canary that was read in place of this canary's own. */
   readonly #foreign = new Map<string | undefined, string>();
   #probes = 0;
   #why = '';
@@ -90,7 +96,10 @@ export class Canary {
     this.#o.changed(isFailing ? this.#why : undefined);
   }
 
-  /** A second canary of the zone may have written since; but not the same probe twice. */
+  /**
+   * Whether a read returned the probe that was written. A second canary in the zone may have
+   * overwritten it, but reading the same foreign probe twice means that a write was lost.
+   */
   #isAsWritten(read: Item | undefined, written: Item): boolean {
     if (read?.['by'] === undefined) return false;
     if (read['by'].S === written['by']?.S) return probeOf(read) === probeOf(written);
@@ -100,7 +109,10 @@ export class Canary {
     return isNew;
   }
 
-  /** True: the table is missing, and that is no failure yet. */
+  /**
+   * Creates the table if it is missing. Returns true while its absence does not yet count as a
+   * failure.
+   */
   async #makesTable({ error }: Answer): Promise<boolean> {
     if (error === undefined) this.#missedMs = undefined;
     if (error !== 'ResourceNotFound') return false;
@@ -127,7 +139,10 @@ export class Canary {
     });
   }
 
-  /** Its requests are right, so it is the service's fault when one is refused. False: it has failed. */
+  /**
+   * Counts a request, and returns false if it failed. The canary's requests are valid, so any error
+   * other than throttling is the service's fault.
+   */
   #count(kind: Kind, error: string | undefined): boolean {
     if (this.#isClosed) return true;
     const hasFailed = error !== undefined && !throttlings.includes(error);
@@ -136,7 +151,7 @@ export class Canary {
     return !hasFailed;
   }
 
-  /** Says that it was asked to end. */
+  /** Stops probing, and sends a final report that announces the shutdown. */
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#timer.cancel();

@@ -1,16 +1,18 @@
-/** Requests and their failures, reads and writes apart, and the availability that follows from them. */
+/**
+ * Counts of requests and failures, separately for reads and writes, and the resulting availability.
+ */
 export const kinds = ['read', 'write'] as const;
 export type Kind = (typeof kinds)[number];
 
 export interface Count {
   requests: number;
-  /** Of them, by the fault of the service. */
+  /** The requests that failed through the fault of the service. */
   failed: number;
 }
 
 export type Counts = Record<Kind, Count>;
 
-/** In place of a table's name: all requests, whatever they name. */
+/** The pseudo table name under which all requests are counted. */
 export const wholeService = '';
 
 export const noCounts = (): Counts => ({
@@ -30,11 +32,13 @@ export const together = ({ read, write }: Counts): Count => ({
   failed: read.failed + write.failed,
 });
 
-/** Where nothing was asked nothing has failed, as in DynamoDB's service level agreement. */
+/**
+ * A period without requests counts as fully available, as in DynamoDB's service level agreement.
+ */
 export const availabilityOf = ({ requests, failed }: Count): number =>
   requests === 0 ? 1 : (requests - failed) / requests;
 
-/** Rounded down: 100 % is said only where nothing has failed. */
+/** Rounds down, so that 100 % appears only if nothing has failed. */
 export function percent(share: number): string {
   const steps = share < 0.999 ? 100 : 1_000;
   return `${Math.floor(share * 100 * steps + 1e-7) / steps} %`;

@@ -1,4 +1,8 @@
-/** Reports as they come from outside. What must hold: one that is taken is within the bounds of report.ts. */
+/**
+ * Validates availability reports, which are untrusted input.
+ *
+ * Invariant: An accepted report is within the limits of report.ts.
+ */
 import { z } from 'zod/v3';
 import { wholeService } from './counts.ts';
 import { ageMsMax, batchesMax, regionsMax, rowsMax, tableName, whyLengthMax } from './report.ts';
@@ -8,7 +12,7 @@ export class BadReport extends Error {
   override readonly name = 'BadReport';
 }
 
-/** Of one batch: more than any process answers in its seconds. */
+/** The limit for one batch, which is more than any process serves in a reporting interval. */
 const requestsMax = 10_000_000;
 
 const whole = (max: number): z.ZodNumber => z.number().int().min(0).max(max);
@@ -24,7 +28,7 @@ const batch = z.object({
   rows: z.array(z.object({ table, read: count, write: count })),
 });
 const report = z.object({ reporter: z.string().regex(/^[\w-]{1,64}$/), batches: z.array(batch) });
-// It is shown in terminals.
+// Reasons are shown in terminals, so they must be printable.
 const why = z
   .string()
   .max(whyLengthMax)
@@ -48,7 +52,7 @@ const sent = z.discriminatedUnion('by', [
   }),
 ]);
 
-/** Before anything is looked at one by one. */
+/** Checks the size first, before the schema examines every element. */
 function checkSize(json: unknown, rows: number): void {
   const { batches } = (json ?? {}) as { readonly batches?: unknown };
   if (!Array.isArray(batches)) return;
@@ -68,7 +72,7 @@ function read<T>(schema: z.ZodType<T>, json: unknown, rows: number): T {
   throw new BadReport(path.length === 0 ? message : `${message} at ${path.join('.')}`);
 }
 
-/** Both throw `BadReport`. */
+/** This function and the next throw `BadReport`. */
 export const readReport = (json: unknown): Report => read(report, json, rowsMax);
-/** An endpoint adds the sum to each batch of a client. */
+/** Allows one more row per batch, because an endpoint adds a total to each batch of a client. */
 export const readSentReport = (json: unknown): SentReport => read(sent, json, rowsMax + batchesMax);

@@ -1,39 +1,41 @@
-/** What endpoints, clients and canaries tell of the requests that they have seen, and its bounds. */
+/** The availability reports of endpoints, clients and canaries, and the limits on their size. */
 import type { Counts } from './counts.ts';
 
-/** Where the control plane takes reports. */
+/** The HTTP path at which the control plane accepts reports. */
 export const reportsPage = '/reports';
-/** The `X-Amz-Target` by which clients give theirs to an endpoint. */
+/** The `X-Amz-Target` with which clients send their reports to an endpoint. */
 export const reportTarget = 'Triad_1.ReportAvailability';
 
 export const tableName = /^[\w.-]{3,255}$/;
-/** Of one report; with the longest names it stays below a megabyte. */
+/** The limit for one report, which keeps it below a megabyte even with the longest table names. */
 export const rowsMax = 2_000;
 export const batchesMax = 360;
-/** What could not be told for so long is dropped. */
+/** Batches that could not be delivered for this long are dropped. */
 export const ageMsMax = 3_600_000;
 export const whyLengthMax = 200;
 export const regionsMax = 100;
 
-/** Reasons are shown in terminals. */
+/** Sanitizes a reason, because it is shown in terminals. */
 export const printable = (why: string): string =>
   why.replace(/[^ -~]/g, '?').slice(0, whyLengthMax);
 
 export interface Row extends Counts {
-  /** Its name, or `wholeService`. */
+  /** The table's name, or `wholeService`. */
   readonly table: string;
 }
 
 export interface Batch {
-  /** Counts up for each reporter: a batch that comes twice counts once. */
+  /**
+   * Increases with each batch of a reporter, so that a batch that arrives twice is counted once.
+   */
   readonly number: number;
-  /** Clocks of two machines are never compared. */
+  /** An age instead of a timestamp, so that the clocks of two machines are never compared. */
   readonly ageMs: number;
   readonly rows: readonly Row[];
 }
 
 export interface Report {
-  /** Another one for each run of a process. */
+  /** A name that is unique to one run of a process. */
   readonly reporter: string;
   readonly batches: readonly Batch[];
 }
@@ -41,18 +43,18 @@ export interface Report {
 export interface CanaryReport extends Report {
   readonly by: 'canary';
   readonly zone: string;
-  /** Of its last failure. */
+  /** The reason for the canary's last failure. */
   readonly why: string;
-  /** It was asked to end. */
+  /** Whether this is the final report before an orderly shutdown. */
   readonly isLast: boolean;
 }
 
 /** Another region of a global table, which an endpoint cannot reach or keep up to date. */
 export interface RegionTrouble {
   readonly region: string;
-  /** Of the table that is furthest behind. */
+  /** The replication lag of the table that is furthest behind. */
   readonly lagMs: number;
-  /** Why it is unreachable; absent if it only lags. */
+  /** Why the region is unreachable; absent if it only lags. */
   readonly why?: string | undefined;
 }
 
@@ -61,5 +63,8 @@ interface EndpointReport extends Report {
   readonly regions?: readonly RegionTrouble[] | undefined;
 }
 
-/** As the control plane gets it. That of a client has come through an endpoint, which has checked it. */
+/**
+ * A report as the control plane receives it. A client's report is validated and forwarded by an
+ * endpoint.
+ */
 export type SentReport = EndpointReport | (Report & { readonly by: 'client' }) | CanaryReport;

@@ -37,7 +37,9 @@ type Handler = (call: {
 }) => Promise<unknown>;
 type Middleware = (next: Handler, context: { readonly commandName?: string }) => Handler;
 
-/** What is used of a client: the package does not depend on AWS's. */
+/**
+ * The parts of an SDK client that this module uses, declared here to avoid a dependency on the SDK.
+ */
 interface Parts {
   readonly middlewareStack: {
     add(middleware: Middleware, place: { step: string; priority: 'high'; name: string }): void;
@@ -68,7 +70,10 @@ const clock: ReporterOptions['clock'] = {
   },
 };
 
-/** Of an error that a request met after it had left. Undefined: the caller gave it up, and it does not count. */
+/**
+ * Whether an error that occurred after the request was sent counts as a failure of the service.
+ * Undefined if the caller aborted the request, in which case it is not counted at all.
+ */
 function isFailure(
   error: Error & { $metadata?: { httpStatusCode?: number } },
 ): boolean | undefined {
@@ -78,7 +83,9 @@ function isFailure(
   return status < 400 || status >= 500;
 }
 
-/** Signed and sent as the client's own requests are, to where the last of them went. */
+/**
+ * Signs and sends a report like the client's own requests, to the destination of the latest one.
+ */
 async function send({ config }: Parts, to: Destination, report: Report): Promise<void> {
   const { protocol, hostname, port, path } = to;
   const body = JSON.stringify(report);
@@ -93,7 +100,7 @@ async function send({ config }: Parts, to: Destination, report: Report): Promise
   const abortSignal = AbortSignal.timeout(sendMs);
   const { response } = await config.requestHandler.handle(signed, { abortSignal });
   response.body?.resume?.();
-  // What is refused would be refused again.
+  // Only a 5xx status causes a retry: a rejected report would be rejected again.
   if (response.statusCode >= 500) throw new Error(`status ${response.statusCode}`);
 }
 

@@ -1,6 +1,10 @@
 /**
- * Counts requests, and tells the sums every few seconds. What must hold: counting waits for nothing; what could
- * not be told is told later, with its age, within bounds; where nothing is counted no timer runs.
+ * Counts requests, and reports the totals every few seconds.
+ *
+ * Invariants:
+ * - Counting never blocks.
+ * - Undelivered batches are sent later with their age, up to a limit on their number, size and age.
+ * - No timer runs while there is nothing to report.
  */
 import type { Clock, Timer } from '../../world/clock.ts';
 import { randomName } from '../../world/random.ts';
@@ -10,15 +14,15 @@ import { ageMsMax, batchesMax, rowsMax, tableName } from './report.ts';
 import type { Batch, Report, Row } from './report.ts';
 import type { Subject } from './subject.ts';
 
-/** Of one batch; requests to further ones count for the service alone. */
+/** The limit for one batch. Requests to further tables count only toward the service. */
 const tablesMax = 1_000;
-/** Of all batches that wait. */
+/** The limit for all undelivered batches together. */
 const waitingRowsMax = 20_000;
 
 export interface ReporterOptions {
   readonly clock: Pick<Clock, 'nowMs' | 'after'>;
   readonly everyMs: number;
-  /** Settles in time. Where it rejects, the same is sent again. */
+  /** Must settle within a bounded time. If it rejects, the same batches are sent again later. */
   readonly send: (report: Report) => Promise<void>;
 }
 
@@ -54,7 +58,7 @@ export class Reporter {
     }
   }
 
-  /** There will be a report, also where nothing is counted. */
+  /** Ensures that a report is sent, even if no request is counted. */
   wake(): void {
     this.#begun();
   }
@@ -83,7 +87,9 @@ export class Reporter {
     });
   }
 
-  /** What was counted becomes a batch, for which the oldest make room. */
+  /**
+   * Turns the current counts into a batch, and drops the oldest batches if the queue is too large.
+   */
   #cut(): void {
     if (this.#service === undefined) return;
     const all = [[wholeService, this.#service] as const, ...this.#tables];
@@ -111,7 +117,7 @@ export class Reporter {
     }
   }
 
-  /** Tries once more to tell what is left. */
+  /** Stops the timer, and makes one last attempt to send the remaining counts. */
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#timer?.cancel();

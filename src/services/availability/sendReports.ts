@@ -1,11 +1,14 @@
-/** How endpoints and canaries give their reports to the control plane. */
+/** Sends the reports of endpoints and canaries to the control plane. */
 import { postPage } from '../region/fetchPage.ts';
 import type { FetchOptions } from '../region/fetchPage.ts';
 import type { RegionConfig } from '../region/regionConfig.ts';
 import { reportsPage } from './report.ts';
 import type { SentReport } from './report.ts';
 
-/** `warn` is told once of each time in which none is taken: no alarm can be raised then. */
+/**
+ * `warn` is called once per period in which delivery fails, because no alarm can be raised
+ * meanwhile.
+ */
 export function sendReports(
   { control }: RegionConfig,
   o: FetchOptions,

@@ -1,6 +1,9 @@
 /**
- * The counts of one table, or of the service, over time: by windows of five minutes, and finer for the last five.
- * What must hold: it keeps no more than its windows, whatever times it is given.
+ * A time series of the counts of one table or of the service, in five-minute windows, and in finer
+ * steps for the last five minutes.
+ *
+ * Invariant: After old counts are evicted, no more than the configured number of windows remain,
+ * whatever timestamps were added.
  */
 import { addTo, noCounts } from './counts.ts';
 import type { Counts } from './counts.ts';
@@ -8,7 +11,10 @@ import type { Counts } from './counts.ts';
 export const windowMs = 300_000;
 const stepMs = 10_000;
 
-/** The last so many spans of one length, by their numbers since 1970. */
+/**
+ * Counts for the most recent time spans of a fixed length, keyed by their index since the Unix
+ * epoch.
+ */
 class Spans {
   readonly #spanMs: number;
   readonly #length: number;
@@ -26,14 +32,14 @@ class Spans {
     this.#counts.set(number, sum);
   }
 
-  /** Those of times to come go too: the clock was set back. */
+  /** Evicts old spans, and also future ones, which exist if the clock was set back. */
   forget(nowMs: number): void {
     const last = Math.floor(nowMs / this.#spanMs);
     for (const number of this.#counts.keys())
       if (number <= last - this.#length || number > last) this.#counts.delete(number);
   }
 
-  /** The oldest first; the last one is not over yet. */
+  /** The counts per span, oldest first. The last span is still in progress. */
   at(nowMs: number): readonly (Counts | null)[] {
     const first = Math.floor(nowMs / this.#spanMs) - this.#length + 1;
     return Array.from({ length: this.#length }, (_, i) => this.#counts.get(first + i) ?? null);
@@ -68,13 +74,13 @@ export class Series {
     this.#windows.forget(nowMs);
   }
 
-  /** Of the five minutes that end now. */
+  /** The counts of the last five minutes. */
   lately(nowMs: number): Counts {
     this.#steps.forget(nowMs);
     return this.#steps.sum;
   }
 
-  /** Null: nothing was asked in it. */
+  /** The counts per window, oldest first; null for a window without requests. */
   windows(nowMs: number): readonly (Counts | null)[] {
     return this.#windows.at(nowMs);
   }

@@ -1,6 +1,8 @@
 /**
- * Requests to an endpoint as a customer makes them, for canaries. What must hold: each has a connection of its
- * own, so that a name, a listener or a certificate that new customers cannot get past is noticed.
+ * Sends a canary's signed requests to an endpoint, as a customer would.
+ *
+ * Invariant: Each request opens its own connection, so that the canary notices DNS, listener and
+ * certificate problems that affect only new connections.
  */
 import { SignatureV4 } from '@smithy/signature-v4';
 import { createHash, createHmac } from 'node:crypto';
@@ -18,7 +20,7 @@ export interface Key {
 
 const answerBytesMax = 1 << 16;
 
-/** As the signer wants it. */
+/** SHA-256 and its HMAC, with the interface that the AWS signer expects. */
 export class Sha256 {
   readonly #hash;
 
@@ -50,7 +52,7 @@ async function answerIn(response: IncomingMessage): Promise<Answer> {
   return { json, error: String(json['__type']).replace(/^.*#|Exception$/g, '') };
 }
 
-/** `key` is asked for each request: it may have been replaced. */
+/** `key` is called for each request, because the key may have been rotated. */
 export function signedHttp(endpoint: URL, key: () => Key): CanaryOptions['ask'] {
   const { protocol, hostname, host, pathname: path } = endpoint;
   const signer = new SignatureV4({
@@ -65,7 +67,7 @@ export function signedHttp(endpoint: URL, key: () => Key): CanaryOptions['ask'] 
     const own = { host, 'content-type': 'application/x-amz-json-1.0', 'x-amz-target': target };
     const method = 'POST';
     const { headers } = await signer.sign({ method, protocol, hostname, path, headers: own, body });
-    // The canary has given up by then.
+    // The canary has timed out by then; this only releases the connection.
     const options = { method, headers, agent: false, signal: AbortSignal.timeout(2 * patienceMs) };
     const send = protocol === 'https:' ? requestSecurely : request;
     return new Promise((done, failed) => {

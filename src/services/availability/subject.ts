@@ -1,6 +1,8 @@
 /**
- * Whether a request reads or writes items, and of which tables. What must hold: it takes whatever a client has
- * sent, checked or not, in time that is in proportion to it; a name that it gives may be that of no table.
+ * Classifies a request as a read or a write of items, and finds the tables that it names.
+ *
+ * Invariant: Any input is accepted, validated or not, and is processed in linear time. The returned
+ * names may therefore not be those of existing tables.
  */
 import type { Kind } from './counts.ts';
 
@@ -11,7 +13,7 @@ export interface Subject {
 
 type Json = Readonly<Record<string, unknown>>;
 
-/** No request that is served has more. */
+/** No valid request has more parts than this. */
 const partsMax = 100;
 const statementLengthMax = 8_192;
 
@@ -20,7 +22,7 @@ const objectIn = (value: unknown): Json =>
 const partsIn = (value: unknown): readonly Json[] =>
   Array.isArray(value) ? value.slice(0, partsMax).map(objectIn) : [];
 
-/** A table may be called by its ARN. */
+/** A table may be identified by its ARN. */
 const nameIn = (name: string): string =>
   name.startsWith('arn:') ? name.slice(name.indexOf('/') + 1) : name;
 
@@ -49,7 +51,9 @@ const ofTransaction =
     return { kind, tables: namesIn(actions.map(({ TableName }) => TableName)) };
   };
 
-/** Clients count too, and are spared the grammar of PartiQL. */
+/**
+ * A regular expression suffices, and spares clients, which run this code too, the PartiQL parser.
+ */
 const tableOfStatement = /\b(?:from|into|update)\s+(?:"([^"]{1,300})"|(\w+))/i;
 
 function ofStatements(statements: readonly Json[]): Subject {
@@ -77,11 +81,11 @@ const subjects = new Map<string, (request: Json) => Subject>([
   ['ExecuteTransaction', ({ TransactStatements }) => ofStatements(partsIn(TransactStatements))],
 ]);
 
-/** Undefined: the operation is none of items, and does not count. */
+/** Returns undefined for an operation that does not access items, which is not counted. */
 export const subjectOf = (operation: string, request: unknown): Subject | undefined =>
   subjects.get(operation)?.(objectIn(request));
 
-/** A batch of statements is answered with a status of 200, whatever became of them. */
+/** A batch of statements returns status 200 even if some of them failed, so check each result. */
 export const hasFailedPart = (answer: unknown): boolean =>
   partsIn(objectIn(answer)['Responses']).some(
     (part) => objectIn(part['Error'])['Code'] === 'InternalServerError',
