@@ -13,11 +13,11 @@ export interface ArchiveAccess {
   readonly store: ObjectStore;
   readonly buckets: Buckets;
   readonly scratch: () => Promise<Scratch>;
-  /** So far back it goes. */
+  /** The retention period of the archive. */
   readonly days: number;
 }
 
-/** Undefined: the region has none. */
+/** Returns undefined if the region has no archive. */
 export async function archiveAccess({
   archive,
   backupDays = usualBackupDays,

@@ -1,4 +1,4 @@
-/** Copies what groups archived from one store to another, each object as it was. */
+/** Copies archived objects unchanged from one object store to another. */
 import { createHash } from 'node:crypto';
 import { groupsPrefix } from '../../storage/archive/archiveManifest.ts';
 import { headName, marksPrefix } from '../../storage/archive/completeMarks.ts';
@@ -6,7 +6,10 @@ import type { ObjectStore } from '../../storage/archive/objectStore.ts';
 import type { CopiedFile } from './parts.ts';
 import { backupsPrefix } from './tableBackups.ts';
 
-/** What stands in an archive of any group or table; whose it is does not belong to it. */
+/**
+ * The names of all objects that hold data of groups or tables. The archive's owner record is
+ * excluded.
+ */
 export const archivedNames = async (store: ObjectStore): Promise<string[]> => [
   ...(await store.list(headName)),
   ...(await store.list(marksPrefix)),
@@ -14,7 +17,7 @@ export const archivedNames = async (store: ObjectStore): Promise<string[]> => [
   ...(await store.list(backupsPrefix)),
 ];
 
-/** Gives what was copied; undefined where an object is missing. */
+/** Returns the name, size and checksum of the copy, or undefined if the object is missing. */
 export async function copyObject(
   name: string,
   from: ObjectStore,

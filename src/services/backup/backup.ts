@@ -1,7 +1,8 @@
 /**
- * A backup of a region that is stopped: what its nodes kept, and their archive, whole. What must
- * hold: no node of it runs while it is copied. Copies made while others went on do not fit each
- * other: one has forgotten what the next one counts on.
+ * Backs up a stopped region: the data of all its nodes, and its whole archive.
+ *
+ * Invariant: No node runs during the copy. Copies taken at different times would be inconsistent,
+ * because one node may have discarded data that another relies on.
  */
 import { createHash } from 'node:crypto';
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
@@ -21,14 +22,14 @@ import type { CopiedFile } from './parts.ts';
 export const archivePart = 'archive';
 
 export interface Folders {
-  /** The region's folder: its `region.json`, and a folder for each node. */
+  /** The region's data folder, which holds `region.json` and a folder for each node. */
   readonly data: string;
   readonly backup: string;
 }
 
 export interface BackedUp {
   readonly nodes: readonly string[];
-  /** Nodes of the region that have no folder here: on machines of their own, maybe. */
+  /** The region's nodes that have no folder here, perhaps because they run on other machines. */
   readonly missing: readonly string[];
 }
 
@@ -42,13 +43,19 @@ async function namesIn(folder: string): Promise<string[]> {
   });
 }
 
-/** Stands in a folder while it is filled. A lock would not do: a backup may go to a network's folder. */
+/**
+ * A marker file that exists while a folder is being filled. A file lock would not work, because a
+ * backup may go to a network file system.
+ */
 const claimName = 'being-filled';
 
 const notEmpty = (folder: string): BadConfig =>
   new BadConfig(`${folder} is not empty. Choose a new or empty folder.`);
 
-/** Makes a folder that is to be filled, and empties it again where that fails. Of two at once, one is refused. */
+/**
+ * Creates a folder and fills it, or empties it again if that fails. Of two concurrent calls for the
+ * same folder, one is refused.
+ */
 export async function filling<T>(folder: string, fill: () => Promise<T>): Promise<T> {
   if ((await namesIn(folder)).length > 0) throw notEmpty(folder);
   const made = await makeFolder(folder);
@@ -67,7 +74,7 @@ export async function filling<T>(folder: string, fill: () => Promise<T>): Promis
 async function fillClaimed<T>(folder: string, fill: () => Promise<T>): Promise<T> {
   const content = async (): Promise<string[]> =>
     (await namesIn(folder)).filter((name) => name !== claimName);
-  // Another one may have come and gone since it was seen empty.
+  // Another process may have filled the folder and removed its marker since the first check.
   if ((await content()).length > 0) throw notEmpty(folder);
   try {
     return await fill();
@@ -77,7 +84,9 @@ async function fillClaimed<T>(folder: string, fill: () => Promise<T>): Promise<T
   }
 }
 
-/** The lock of a node's folder, and what the embedded store makes anew; see lockFile.ts. */
+/**
+ * Excludes the lock of the node's folder (see lockFile.ts) and the files that LevelDB recreates.
+ */
 const isNeeded = (name: string): boolean => !/^lock(\.|$)|^items\/(LOCK|LOG|LOG\.old)$/.test(name);
 
 export async function backUp({ data, backup }: Folders): Promise<BackedUp> {
@@ -102,7 +111,10 @@ export async function backUp({ data, backup }: Folders): Promise<BackedUp> {
   return { nodes, missing };
 }
 
-/** Takes the folders, so that no node starts meanwhile. */
+/**
+ * Locks the folders, so that no node starts during the backup. Returns a function that unlocks
+ * them.
+ */
 async function stopped(data: string, nodes: readonly string[]): Promise<() => Promise<void>> {
   const taken: (() => Promise<void>)[] = [];
   const release = async (): Promise<void> => {

@@ -1,4 +1,7 @@
-/** The buckets of a region, for its endpoints: they stand where its archive does. */
+/**
+ * Opens a region's S3-style buckets for its endpoints. They are stored in the same place as its
+ * archive.
+ */
 import { BucketRefused, bucketFault, Buckets, prefixFault } from '../../storage/buckets/buckets.ts';
 import type { BucketFile } from '../../storage/buckets/buckets.ts';
 import { directoryBuckets } from '../../storage/buckets/directoryBuckets.ts';

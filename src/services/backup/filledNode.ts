@@ -1,4 +1,4 @@
-/** A node's folder that is filled before the node ever runs: its log and its items. */
+/** The log and item store of a node that has never run, opened so that a restore can fill them. */
 import { constants } from 'node:fs';
 import { copyFile, open } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -18,7 +18,7 @@ const pendingBytesMax = 32 << 20;
 export class FilledNode {
   readonly disk: Disk;
   readonly log: LogFile;
-  /** Undefined: they are copied there. */
+  /** Undefined if the items are copied from another node's folder afterwards. */
   readonly items: ItemStore | undefined;
 
   private constructor(disk: Disk, log: LogFile, items: ItemStore | undefined) {
@@ -33,7 +33,7 @@ export class FilledNode {
     return FilledNode.on(disk, holdsItems ? engine : undefined);
   }
 
-  /** `engine` opens the item store; undefined: the items are copied there afterwards. */
+  /** `engine` opens the item store. It is undefined if the items are copied in afterwards. */
   static async on(disk: Disk, engine: (() => Promise<Engine>) | undefined): Promise<FilledNode> {
     const log = await LogFile.open(disk, {
       segmentBytesMax: usualLimits.segmentBytes,
@@ -54,7 +54,10 @@ export class FilledNode {
   }
 }
 
-/** Of a folder that nobody has open; the system copies, and no byte passes through this process. */
+/**
+ * Copies the item store of a folder that no process has open. The kernel copies the files, so the
+ * data does not pass through this process.
+ */
 export async function copyItems(from: string, to: string): Promise<void> {
   const names = (await filesBelow(from)).filter((name) => /^items(-format$|\/(?!LO))/.test(name));
   const folders = [to, join(to, 'items')];

@@ -1,4 +1,6 @@
-/** Fills the nodes and the archive of a restored region with one group, as it was at a slot. */
+/**
+ * Restores one group, as it was at a given slot, into the nodes and the archive of a new region.
+ */
 import { base } from '../../protocol/membership/state.ts';
 import { noBallot } from '../../protocol/replication/ballot.ts';
 import { ArchiveDamaged } from '../../storage/archive/archive.ts';
@@ -18,7 +20,7 @@ import type { RestoreFindings } from './restoreFindings.ts';
 
 export interface GroupFillingOptions {
   readonly from: Archive;
-  /** The new region's. */
+  /** The new region's archive. */
   readonly to: Archive;
   readonly nodes: ReadonlyMap<string, FilledNode>;
   readonly ranges: RestoredRanges;
@@ -27,16 +29,19 @@ export interface GroupFillingOptions {
   readonly atMs: number;
 }
 
-/** Entries are archived again in parts of so many bytes, however small they were. */
+/** Entries are archived again in parts of this size, however small the original parts were. */
 const partBytes = 4 << 20;
-/** By them the new region knows its archive for its own. */
+/**
+ * The number of recent entries whose idempotency tokens are restored. The new region uses them to
+ * recognize the archive as its own.
+ */
 const tokensKept = 1_000;
 
 export class GroupFilling {
   readonly #group: GroupConfig;
   readonly #o: GroupFillingOptions;
   #last: ArchivedPart['entries'] = [];
-  /** The last slot that is applied. */
+  /** The last slot that has been applied. */
   #slot = 0;
 
   constructor(group: GroupConfig, o: GroupFillingOptions) {
@@ -44,7 +49,10 @@ export class GroupFilling {
     this.#o = o;
   }
 
-  /** Returns the group's last slot: less than `upTo` in a partial restore, more after index updates. */
+  /**
+   * Restores the group through slot `upTo`, and returns its last slot. That is lower in a partial
+   * restore, and higher if index updates were queued again.
+   */
   async fill(upTo: number): Promise<number> {
     const { number, members } = this.#group;
     const { nodes, ranges, to, atMs } = this.#o;
@@ -59,7 +67,8 @@ export class GroupFilling {
     await this.#requeue(first);
     const slot = this.#slot;
     const own = ranges.note(first, number);
-    // What the first one gives away is read to the end before it leaves.
+    // Copy the items to the other stores. If a split left items that belong to another group, they
+    // are filtered out, and the first store is rewritten last because it is the source.
     for (const store of slot === 0 ? [] : own === undefined ? others : [...others, first]) {
       const copy = first.snapshot(number);
       const items = own === undefined ? copy.items() : own(copy.items());
@@ -69,12 +78,13 @@ export class GroupFilling {
     return slot;
   }
 
-  /** The log from the snapshot on, as far as it is intact. */
+  /** Reads the log from the snapshot onward, as far as it is intact. */
   async *#parts(upTo: number): AsyncGenerator<ArchivedPart> {
     const { number } = this.#group;
     const { from, findings } = this.#o;
     const taken = this.#slot;
-    // The slot of the snapshot itself, too, if it is there: the new region knows its archive by it.
+    // Include the snapshot's own slot if it exists: the new region recognizes its archive by that
+    // entry.
     try {
       if (taken > 0) yield* from.parts(number, taken, taken);
     } catch (error) {
@@ -104,7 +114,9 @@ export class GroupFilling {
     await Promise.all([items.commit(), this.#o.to.add(number, entries, { marks })]);
   }
 
-  /** As entries of the log, so that the new region's items and its archive agree. */
+  /**
+   * Queues index updates again, as log entries, so that the new region's items and archive agree.
+   */
   async #requeue(items: ItemStore): Promise<void> {
     const { number } = this.#group;
     const { updates, atMs } = this.#o;
@@ -114,7 +126,10 @@ export class GroupFilling {
     await this.#add(items, { entries, marks: [{ slot: entries.at(-1)!.slot, atMs }] });
   }
 
-  /** From the last snapshot before the slot that is whole; gives its slot, or 0. */
+  /**
+   * Installs the latest intact snapshot at or before `slot`. Returns its slot, or 0 if there is
+   * none.
+   */
   async #takeUp(items: ItemStore, slot: number): Promise<number> {
     const { number } = this.#group;
     const [snapshots, copies] = [this.#o.from.snapshots(number), this.#o.to.snapshots(number)];
@@ -141,7 +156,7 @@ export class GroupFilling {
     });
   }
 
-  /** Each member takes up behind the slot, as one of the first epoch. */
+  /** Writes the log record with which a member starts after `slot`, in the first epoch. */
   async #begin({ replica, node }: GroupConfig['members'][number], slot: number): Promise<void> {
     const { number, members } = this.#group;
     const names = (all: GroupConfig['members']): string[] => all.map((each) => each.replica);
@@ -151,7 +166,8 @@ export class GroupFilling {
       members: names(members),
       storage: names(members.filter(({ role }) => role === 'storage')),
     };
-    // The config tells of its own groups in which epoch they begin.
+    // A group that the config lists gets its first epoch from there; any other group must record
+    // it.
     const ballot = number > placedAfter ? base(1) : noBallot;
     const empty =
       number > placedAfter ? bornRecord(replica, names(members)) : replicaRecord(replica);
@@ -171,7 +187,7 @@ export class GroupFilling {
   }
 }
 
-/** Small parts are put together; those of which nobody knows the times stay apart. */
+/** Merges small parts. Parts without timestamps are not merged with parts that have them. */
 async function* together(parts: AsyncIterable<ArchivedPart>): AsyncGenerator<ArchivedPart> {
   let [entries, marks, bytes]: [
     ArchivedPart['entries'][number][],
@@ -188,7 +204,7 @@ async function* together(parts: AsyncIterable<ArchivedPart>): AsyncGenerator<Arc
       entries.push(entry);
       bytes += entry.body.length;
     }
-    // Clocks of leaders differ: what comes later is later.
+    // The clocks of successive leaders differ, so keep the timestamps from going backwards.
     const sinceMs = marks.at(-1)?.atMs ?? 0;
     for (const { slot, atMs } of part.marks) marks.push({ slot, atMs: Math.max(atMs, sinceMs) });
   }

@@ -1,6 +1,8 @@
 /**
- * The records of a stream whose table is deleted, as objects of the archive. What must hold: whoever was reading the
- * stream in its groups goes on here with the same cursor, and misses nothing.
+ * Retains the stream of a deleted table as objects in the archive.
+ *
+ * Invariant: A consumer that was reading the stream from the table's groups continues here with the
+ * same cursor, and misses no record.
  */
 import { readRecord, recordText } from '../../item/streamRecord.ts';
 import { randomName } from '../../world/random.ts';
@@ -13,19 +15,22 @@ const recordsAtOnce = 1_000;
 interface KeptShard {
   readonly shard: SeenShard;
   readonly horizon: string;
-  /** `last`: the sequence number of its last record. */
+  /** `last` is the sequence number of the part's last record. */
   readonly parts: readonly { readonly name: string; readonly last: string }[];
 }
 
-/** `stream`: its id. */
+/** The prefix of the object names for a stream ID. */
 export const keptPrefix = (stream: string): string => `${backupsPrefix}-stream-${stream}-`;
 
-/** Nobody writes to it or trims it any more. Gives the name of the object that lists all others. */
+/**
+ * Copies a stream to the archive; it must no longer be written to or trimmed. Returns the name of
+ * the object that lists the others.
+ */
 export async function keepStream(
   objects: SealedObjects,
   { stream, reader }: { readonly stream: string; readonly reader: ShardReader },
 ): Promise<string> {
-  // Somebody else may be writing it too.
+  // The name is random because another endpoint may be copying the same stream.
   const prefix = keptPrefix(stream) + randomName();
   const kept: KeptShard[] = [];
   for (const shard of await reader.shards()) {
@@ -48,7 +53,10 @@ export async function keepStream(
   return prefix;
 }
 
-/** `name`: as `keepStream` gave it. Undefined: it is gone. */
+/**
+ * Opens a retained stream by the name that `keepStream` returned. Returns undefined if it was
+ * deleted.
+ */
 export async function keptShards(
   objects: SealedObjects,
   name: string,

@@ -1,6 +1,7 @@
 /**
  * Reads the part of each group's log that surrounds a restore's cut, and finds in it the steps of
- * committed transactions and of index updates. src/protocol/regionRestore.ts decides what follows from them.
+ * committed transactions and of index updates. src/protocol/regionRestore.ts derives a consistent
+ * cut from them.
  */
 import type { Mark as IndexUpdate } from '../../item/indexes.ts';
 import type { QueueStep, Step } from '../../protocol/regionRestore.ts';
@@ -14,7 +15,7 @@ import { runningPrefix } from '../transactions/ledgerSteps.ts';
 import type { Listed } from '../transactions/steps.ts';
 
 const phases = { begin: 1, prepare: 2, decide: 3, release: 4, finish: 5 } as const;
-/** A search for a key's earlier value first goes back by so many slots. */
+/** A search for a key's earlier value first goes back this many slots. */
 const firstSpan = 256;
 
 export interface QueuedUpdate extends QueueStep {
@@ -35,14 +36,17 @@ function writesIn(entry: ArchivedEntry): readonly KeyValue[] {
 const isWatched = (key: string): boolean =>
   isGuard(key) || key.startsWith(runningPrefix) || key.startsWith(indexMarksPrefix);
 
-/** A guard's staged item is dropped: only its lock matters, and the item may be large. */
+/**
+ * Reduces a guard (an item's transaction record) to its lock. Its staged item is irrelevant and may
+ * be large.
+ */
 const reduced = (key: string, value: string | null): string | null =>
   isGuard(key) ? (lockIn(value) ?? null) : value;
 
 export class LogWindow {
   readonly updates: QueuedUpdate[] = [];
   readonly #archive: Archive;
-  /** By the stamps of transactions. */
+  /** Keyed by transaction timestamp. */
   readonly #steps = new Map<string, Step[]>();
   readonly #committed = new Set<string>();
 
@@ -50,7 +54,9 @@ export class LogWindow {
     this.#archive = archive;
   }
 
-  /** The steps of each transaction that was decided or finished in the window, with a commit. */
+  /**
+   * The steps of each transaction that committed, and was decided or finished within the window.
+   */
   get transactions(): readonly (readonly Step[])[] {
     return [...this.#committed].map((stamp) => this.#steps.get(stamp)!);
   }
@@ -60,14 +66,14 @@ export class LogWindow {
     return this.#steps.size === 0 && this.updates.length === 0;
   }
 
-  /** Reads the slots `after` one and up to `last`. Throws ArchiveDamaged if they are not there. */
+  /** Reads the slots from `after + 1` to `last`. Throws ArchiveDamaged if they are missing. */
   async read(group: number, after: number, last: number): Promise<void> {
     if (last <= after) return;
     const writes: Write[] = [];
     for await (const entry of this.#archive.entries(group, after + 1, last))
       for (const { key, value } of writesIn(entry))
         if (isWatched(key)) writes.push({ slot: entry.slot, key, value: reduced(key, value) });
-    // A deletion does not say which transaction or update it ends: the value before it does.
+    // A deletion does not say which transaction or update it ends, so look up the value before it.
     const firsts: Values = new Map(writes.toReversed().map(({ key, value }) => [key, value]));
     const unknown = [...firsts].flatMap(([key, value]) => (value === null ? [key] : []));
     const values = await this.#valuesAt(group, after, new Set(unknown));
@@ -100,7 +106,10 @@ export class LogWindow {
     else steps.push(step);
   }
 
-  /** Searches the log backwards from a slot, and then the snapshot that it continues. Consumes `keys`. */
+  /**
+   * Finds the values of keys at a slot, by searching the log backwards and then the snapshot before
+   * it. Removes entries from `keys`.
+   */
   async #valuesAt(group: number, slot: number, keys: Set<string>): Promise<Values> {
     const values: Values = new Map();
     if (keys.size === 0) return values;

@@ -1,7 +1,9 @@
 /**
- * A part of a backup: what one node kept, or the archive, as files with a manifest beside them. What
- * must hold: the manifest is there only once all it lists is durable; a file that is not as it was
- * copied is found before anything is made of it.
+ * One part of a backup: the files of one node or of the archive, with a manifest beside them.
+ *
+ * Invariants:
+ * - The manifest is written only after all files that it lists are durable.
+ * - A file that changed since the backup is detected before it is used.
  */
 import { createHash } from 'node:crypto';
 import { constants } from 'node:fs';
@@ -15,24 +17,24 @@ import { realDisk } from '../../world/disk.ts';
 import { makeFolder } from '../../world/makeFolder.ts';
 
 const partKind: FileKind = { magic: 'triadbak', format: 1 };
-/** The config of a region, in its folder and in a backup. */
+/** The path of the region's config, in its data folder or in a backup. */
 export const regionFile = (folder: string): string => join(folder, 'region.json');
 export const manifestOf = (part: string): string => `${part}.manifest`;
 
 export interface CopiedFile {
-  /** Below the part's folder. */
+  /** The path relative to the part's folder. */
   readonly name: string;
   readonly bytes: number;
   readonly sha256: string;
 }
 
 export interface Part {
-  /** A digest of the region's config, which the parts of one backup have in common. */
+  /** A digest of the region's config, which is the same in all parts of one backup. */
   readonly config: string;
   readonly files: readonly CopiedFile[];
 }
 
-/** Something in a backup is not as it was written, or is not there. */
+/** A file of a backup is missing or corrupted. */
 export class BackupDamaged extends Error {
   override readonly name = 'BackupDamaged';
 }
@@ -43,7 +45,9 @@ async function writeAll(to: FileHandle, bytes: Buffer): Promise<void> {
   for (let at = 0; at < bytes.length;) at += (await to.write(bytes, at)).bytesWritten;
 }
 
-/** Copies a file into a folder that is there; durable but for its name. */
+/**
+ * Copies a file into an existing folder and syncs its contents. The caller must sync the folder.
+ */
 async function copyFile(from: string, to: string): Promise<Omit<CopiedFile, 'name'>> {
   const source = await open(from, constants.O_RDONLY);
   try {
@@ -70,14 +74,14 @@ async function copyFile(from: string, to: string): Promise<Omit<CopiedFile, 'nam
   }
 }
 
-/** The files of a folder and of those below it, sorted. */
+/** Lists the files of a folder recursively, sorted. */
 export async function filesBelow(folder: string): Promise<string[]> {
   const found = await readdir(folder, { recursive: true, withFileTypes: true });
   const files = found.filter((each) => each.isFile());
   return files.map((file) => relative(folder, join(file.parentPath, file.name))).sort();
 }
 
-/** Copies these files from one folder into another; their names are durable, too. */
+/** Copies the named files from one folder to another, and syncs the folders too. */
 export async function copyFiles(
   from: string,
   to: string,
@@ -103,7 +107,7 @@ export async function writePart(backup: string, name: string, part: Part): Promi
   await disk.syncFolder();
 }
 
-/** Undefined where there is no such part. */
+/** Reads a part's manifest. Returns undefined if the backup has no such part. */
 export async function readPart(backup: string, name: string): Promise<Part | undefined> {
   const file = manifestOf(name);
   const bytes = await readWhole(await realDisk(backup), file);
@@ -114,7 +118,7 @@ export async function readPart(backup: string, name: string): Promise<Part | und
   return part;
 }
 
-/** Copies a part out of a backup; throws BackupDamaged where a file is not what it was. */
+/** Copies a part out of a backup. Throws BackupDamaged if a file differs from the manifest. */
 export async function copyPart(
   backup: string,
   name: string,

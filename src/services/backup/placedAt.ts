@@ -1,6 +1,8 @@
 /**
- * The groups that tables had for themselves at a time, from the archive alone: their records are items of
- * other groups. What must hold: whoever restores a region to that time restores all of these, and no other.
+ * Finds the groups that were dedicated to tables at a given time, from the archive alone. Their
+ * placement records are stored as items in other groups.
+ *
+ * Invariant: A restore to that time needs exactly these groups, in addition to those of the config.
  */
 import type { Archive } from '../../storage/archive/archive.ts';
 import { memoryEngine } from '../../storage/items/itemEngine.ts';
@@ -18,7 +20,10 @@ export class PlacedAt {
   readonly #slotOf: (group: number) => Promise<number>;
   readonly #failed: (error: unknown) => void;
 
-  /** If `failed` returns, a group that cannot be rebuilt has no records. */
+  /**
+   * The last argument handles a group that cannot be rebuilt. Unless it throws, that group has no
+   * records.
+   */
   constructor(
     archive: Archive,
     slotOf: (group: number) => Promise<number>,
@@ -29,7 +34,10 @@ export class PlacedAt {
     this.#failed = failed;
   }
 
-  /** `groups`: how many the config has. `records`: the numbers of those that tell of the others. */
+  /**
+   * `groups` is the number of groups in the config. Returns the groups that were created later
+   * (`placed`), and the numbers of the groups that hold their placement records (`records`).
+   */
   async find(
     groups: number,
   ): Promise<{ readonly placed: readonly GroupConfig[]; readonly records: readonly number[] }> {
@@ -42,7 +50,10 @@ export class PlacedAt {
     return { placed: [...home, ...ofTables.flat()], records: [first, ...numbers] };
   }
 
-  /** Of what may be a large group its records alone are built. */
+  /**
+   * Lists the created groups in one group's placement records. That group may be large, so only the
+   * items with the given key prefix are rebuilt.
+   */
   async #madeIn(group: number, begins: string): Promise<readonly GroupConfig[]> {
     const upTo = await this.#slotOf(group);
     if (upTo === 0) return [];

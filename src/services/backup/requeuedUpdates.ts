@@ -11,7 +11,10 @@ const updatesPerEntry = 50;
 
 export class RequeuedUpdates {
   readonly #byGroup = new Map<number, IndexUpdate[]>();
-  /** Those of groups that split off after the restored time: their parents have the items. */
+  /**
+   * The updates of groups that split off after the restored time, whose items are still in their
+   * parents.
+   */
   readonly #orphans: IndexUpdate[] = [];
 
   constructor({ requeued, slots }: RestorePlan) {
@@ -24,7 +27,8 @@ export class RequeuedUpdates {
     const adopted = this.#orphans.filter(
       ({ key }) => range?.table === tableOfKey(key) && owns(range, placeOfKey(key)),
     );
-    // Their old keys are made of slots, which the restored group will use again. These come first.
+    // The updates get new keys, which sort first. Their old keys contain slot numbers that the
+    // restored group will use again.
     const prefix = `${indexMarksPrefix}-${randomName()}`;
     const writes = [...(this.#byGroup.get(group) ?? []), ...adopted].map((update, i) => {
       const key = `${prefix}-${i}`;

@@ -1,7 +1,10 @@
 /**
- * Makes a region anew from a backup. What must hold: every byte is as it was, or nothing is made; the
- * region has a history of its own from here on, so that nodes and archives which lived on after the
- * backup are not taken for its own.
+ * Recreates a region from a backup.
+ *
+ * Invariants:
+ * - Either every file matches the backup's checksums, or nothing is created.
+ * - The restored region gets a new history ID, so that it rejects nodes and archives that kept
+ *   running after the backup.
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -45,8 +48,9 @@ export async function restore({ data, backup }: Folders): Promise<BackedUp> {
 }
 
 /**
- * What was acknowledged is on two of three members at least: two of them have all of it. The config names those that
- * a group began with, and others may have taken the places of those that leave.
+ * Requires a majority of each group, since only a majority is certain to hold every acknowledged
+ * write. The config lists each group's original members, and other nodes may have replaced those
+ * that are leaving.
  */
 function refuseTooFew(region: RegionConfig, missing: readonly string[], backup: string): void {
   const isShort = ({ members }: GroupConfig): boolean =>
@@ -69,7 +73,7 @@ async function make({ data, backup }: Folders, parts: ReadonlyMap<string, Part>)
     await copyPart(backup, name, part, join(data, name));
     const disk = await realDisk(join(data, name));
     const identity = await readIdentity(disk);
-    // One of the time before there were histories is given one as its nodes meet.
+    // A folder from a version without identities gets the history ID when the nodes first connect.
     if (identity !== undefined) await writeIdentity(disk, { ...identity, history });
   }
   const { archive: before, ...rest } = JSON.parse(
@@ -92,14 +96,17 @@ async function make({ data, backup }: Folders, parts: ReadonlyMap<string, Part>)
       store.close?.();
     }
   }
-  // Last: without it this is no region.
+  // The config is written last, because without it the folder is not a region.
   const disk = await realDisk(data);
   const text = JSON.stringify({ ...rest, ...(archive && { archive }) }, null, 2);
   await replaceFile(disk, 'region.json', Buffer.from(`${text}\n`));
   await disk.syncFolder();
 }
 
-/** The old one is that of the region which was backed up, and may have gone on. */
+/**
+ * The location of a restored region's archive. The old one belongs to the source region, which may
+ * still use it.
+ */
 export function placeOf(archive: ArchiveConfig, history: string): ArchiveConfig {
   if (archive.kind === 'directory') return { kind: 'directory', path: 'archive' };
   return { ...archive, prefix: `${archive.prefix ?? ''}${history}/` };

@@ -4,15 +4,16 @@ import type { Slots } from '../../protocol/regionRestore.ts';
 import { sameSlots } from '../../storage/archive/completeMarks.ts';
 import type { CompleteMarks, StoredMark } from '../../storage/archive/completeMarks.ts';
 
+/** The completeness marks before and after a restore's time; see src/protocol/regionRestore.ts. */
 export interface Bounds {
-  /** The requested time, or the earlier one through which the archive is complete. */
+  /** The requested time, or an earlier one if the archive is not complete that far. */
   readonly atMs: number;
-  /** Undefined: the time is before the first mark has ended. */
+  /** Undefined if the time is before the end of the first mark. */
   readonly lower: StoredMark | undefined;
   readonly upper: StoredMark;
 }
 
-/** So many marks are searched for one that a damaged archive still holds. */
+/** The most marks to search for one whose slots a damaged archive still holds. */
 const searchedMax = 1_000;
 
 async function first(
@@ -23,9 +24,9 @@ async function first(
   return undefined;
 }
 
-/** Undefined: the archive has no marks. */
+/** Returns undefined if the archive has no marks. */
 export async function boundsOf(marks: CompleteMarks, atMs: number): Promise<Bounds | undefined> {
-  // Read first: a region that still runs may move it past the marks that are listed below.
+  // Read the head first: a running region may advance it past the marks that are listed below.
   const head = await marks.head();
   const lower = await first(marks.upTo(atMs), ({ reachMs }) => reachMs <= atMs);
   const upper = await first(marks.from(atMs), (mark) => !lower || precedes(lower, mark));
@@ -40,8 +41,9 @@ export async function boundsOf(marks: CompleteMarks, atMs: number): Promise<Boun
 }
 
 /**
- * The marks prove that the cut has every write that was acknowledged before this time; 0: they prove
- * nothing. Later writes are selected by their timestamps, which a restart of all their nodes delays.
+ * The time before which the marks prove that the cut has every acknowledged write, or 0 if they
+ * prove nothing. Later writes are selected by their timestamps, which are too late if all their
+ * nodes restarted before archiving them.
  */
 export async function provenMsOf(
   marks: CompleteMarks,
@@ -54,7 +56,7 @@ export async function provenMsOf(
   let provenMs = 0;
   let covered: string | undefined;
   for await (const mark of marks.from(lower?.atMs ?? 0)) {
-    // The head says for how long an idle region stayed at the mark that it names.
+    // `previous` records until when an idle region remained at the preceding mark.
     if (covered !== undefined && mark.previous?.mark === covered)
       provenMs = Math.max(provenMs, mark.previous.throughMs);
     if (!isCovered(mark)) break;
@@ -63,7 +65,10 @@ export async function provenMsOf(
   return Math.min(atMs, provenMs);
 }
 
-/** The last time up to `atMs` whose mark the archive still holds; undefined: none was found. */
+/**
+ * The time of the latest mark up to `atMs` whose slots the archive still holds, or undefined if
+ * none was found.
+ */
 export async function lastHeldMs(
   marks: CompleteMarks,
   atMs: number,

@@ -1,8 +1,11 @@
-/** What a region restore found missing or could not prove, and the refusal that follows from it. */
+/**
+ * Collects what a region restore found missing or could not prove, and refuses the restore if
+ * necessary.
+ */
 import { ArchiveDamaged } from '../../storage/archive/archive.ts';
 import { BadConfig } from '../region/regionConfig.ts';
 
-/** The archive cannot give a whole region for the requested time. Nothing was restored. */
+/** The archive cannot supply a complete region for the requested time. Nothing was restored. */
 export class RestoreRefused extends BadConfig {
   readonly missing: readonly string[];
 
@@ -16,7 +19,7 @@ const listedMax = 20;
 
 export const timeText = (atMs: number): string => new Date(atMs).toISOString();
 
-/** One a line; a long list is cut short. */
+/** Formats a list with one entry per line, and truncates a long one. */
 export function listText(all: readonly string[]): string {
   const more = all.length > listedMax ? [`and ${all.length - listedMax} more`] : [];
   return [...all.slice(0, listedMax), ...more].map((each) => `  - ${each}\n`).join('');
@@ -40,12 +43,15 @@ export class RestoreFindings {
     return [...this.#warnings];
   }
 
-  /** `what` continues "the archive lacks". */
+  /** Records missing data. The description completes the sentence "the archive lacks ...". */
   lacks(what: string): void {
     this.#missing.add(what);
   }
 
-  /** Rethrows any error other than ArchiveDamaged, and refuses at once unless partial is allowed. */
+  /**
+   * Records an ArchiveDamaged error, and refuses at once unless a partial restore is allowed.
+   * Rethrows any other error.
+   */
   damaged(error: unknown): void {
     if (!(error instanceof ArchiveDamaged)) throw error;
     this.lacks(`intact data: ${error.message}`);
@@ -65,7 +71,7 @@ export class RestoreFindings {
     );
   }
 
-  /** A time that can be restored instead. */
+  /** Sets a time that the refusal suggests restoring to instead. */
   suggest(atMs: number | undefined): void {
     this.#suggestedMs = atMs;
   }

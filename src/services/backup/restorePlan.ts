@@ -1,7 +1,9 @@
 /**
- * Decides, from the archive alone, through which slot each group of a region is restored; spec:
- * specs/backup/RegionRestore.tla. It only reads. A plan is a consistent cut that the archive holds, or
- * its warnings say why that cannot be proved. What is known to be missing is refused.
+ * Decides, from the archive alone, through which slot each group of a region is restored.
+ * Spec: specs/backup/RegionRestore.tla.
+ *
+ * Planning only reads. A plan is a consistent cut that the archive holds, or else its warnings say
+ * why that cannot be proved. If data is known to be missing, the restore is refused.
  */
 import type { Mark as IndexUpdate } from '../../item/indexes.ts';
 import * as protocol from '../../protocol/regionRestore.ts';
@@ -22,9 +24,9 @@ import { RestoreFindings, timeText } from './restoreFindings.ts';
 import { withoutLeavers } from './withoutLeavers.ts';
 
 export interface RestoreRequest {
-  /** Infinity: the last time through which the archive is complete. */
+  /** Infinity selects the latest time through which the archive is complete. */
   readonly atMs: number;
-  /** This group alone; the others are empty. */
+  /** Restores only this group, and leaves the others empty. */
   readonly group?: number | undefined;
   /** Restores what there is instead of refusing, and reports what is missing. */
   readonly allowPartial?: boolean | undefined;
@@ -32,21 +34,32 @@ export interface RestoreRequest {
 
 export interface RestorePlan {
   readonly atMs: number;
-  /** Every write that was acknowledged before this time is included; 0: there is no such proof. */
+  /**
+   * Every write that was acknowledged before this time is included; 0 if there is no such proof.
+   */
   readonly provenMs: number;
-  /** Those of the config first. */
+  /** All groups, starting with those that the config lists. */
   readonly groups: readonly GroupConfig[];
   readonly slots: Slots;
-  /** Index updates to queue again, with the group that had each. */
+  /** The index updates to queue again, each with the group that held it. */
   readonly requeued: readonly { readonly group: number; readonly update: IndexUpdate }[];
   readonly findings: RestoreFindings;
 }
 
-/** The archive is normally less far behind. A time this close after its end means its end. */
+/**
+ * The archive normally lags by less than this. A time this soon after its end is treated as its
+ * end.
+ */
 export const archivedMs = 15_000;
-/** Where marks cannot bound the window, clocks and timestamps are trusted to this. */
+/**
+ * If marks cannot bound the window, clocks and timestamps are assumed to be accurate to within
+ * this.
+ */
 const clockWindowMs = 60_000;
-/** Marks that are further apart are not used as a window: it would hold too much. */
+/**
+ * A mark that is further than this from the cut does not bound the window, which would be too
+ * large.
+ */
 const markWindowMs = 600_000;
 
 export function planRestore(
@@ -65,9 +78,12 @@ class Planner {
   readonly #findings: RestoreFindings;
   #atMs: number;
   #bounds: Bounds | undefined;
-  /** The last slot that the archive holds of each group that was looked at. */
+  /** A cache of the last slot that the archive holds of each group. */
   readonly #archived = new Map<number, number>();
-  /** Each group's slot before transactions are completed; undefined: the archive cannot tell. */
+  /**
+   * Each group's slot before transactions are completed; undefined if the archive cannot determine
+   * it.
+   */
   readonly #start = new Map<number, number | undefined>();
 
   constructor(store: ObjectStore, region: RegionConfig, request: RestoreRequest) {
@@ -87,7 +103,7 @@ class Planner {
     const numbers = groups.map(({ number }) => number);
     if (only !== undefined && !numbers.includes(only))
       throw new BadConfig(`the region has no group ${only}`);
-    // A group of a table is found by its records alone.
+    // A table's own group can only be found through the groups that hold its placement records.
     const wanted = only === undefined ? numbers : [only, ...(only > placedAfter ? records : [])];
     if (only !== undefined) await this.#checkHeld(wanted);
     const start = new Map<number, number>();
@@ -119,7 +135,10 @@ class Planner {
     return provenMs;
   }
 
-  /** One group without a leader, or a control plane that is down, stops the marks of all groups. */
+  /**
+   * Warns of writes after the last mark. One group without a leader, or a control plane that is
+   * down, stops the marks for all groups.
+   */
   async #warnOfNewer(groups: readonly number[]): Promise<void> {
     const newestMs = await this.#newestMs(groups);
     if (newestMs - this.#atMs <= 2 * archivedMs) return;
@@ -130,7 +149,7 @@ class Planner {
     );
   }
 
-  /** -Infinity: no write has a timestamp. */
+  /** The timestamp of the newest archived write, or -Infinity if no write has one. */
   async #newestMs(groups: readonly number[]): Promise<number> {
     let newestMs = -Infinity;
     for (const group of groups)
@@ -138,7 +157,7 @@ class Planner {
     return newestMs;
   }
 
-  /** Settles the time, and the marks around it. */
+  /** Determines the time to restore to, and the marks on either side of it. */
   async #bound(): Promise<void> {
     const findings = this.#findings;
     const owner = await this.#archive.owner();
@@ -149,7 +168,7 @@ class Planner {
           'group. Check that it is mounted, and that `archive` in region.json names it.',
       );
     }
-    // An archive that was filled afterwards has the older writes with the time at which that happened.
+    // If an archive was filled later, its older writes carry the time at which it was filled.
     const isBeforeMarks = owner?.sinceMs !== undefined && bounds?.lower === undefined;
     const firstMs = isBeforeMarks ? (bounds?.upper.atMs ?? owner.sinceMs) : -Infinity;
     if (this.#atMs < firstMs) {
@@ -166,7 +185,7 @@ class Planner {
     findings.refuseIfMissing();
   }
 
-  /** Only an archive of a version that published no marks may be restored without one. */
+  /** Only an archive from a version that published no marks may be restored without a mark. */
   async #checkPredatesMarks(owner: ArchiveOwner | undefined): Promise<void> {
     if (owner?.marked === true || (await this.#marks.head()) !== undefined) {
       this.#findings.lacks('its completeness marks (complete-*)');
@@ -205,7 +224,8 @@ class Planner {
       (error) => this.#findings.damaged(error),
     );
     const { placed, records } = await at.find(region.groups.length);
-    // Tables were archived, so the groups that describe them were written to before.
+    // If groups of tables were archived, the groups that hold their placement records cannot be
+    // empty.
     for (const group of this.#bounds === undefined ? records : []) {
       const isLost = (await this.#lastOf(group)) === 0;
       if (isLost && (await this.#archive.hasGroupAfter(Math.max(group, placedAfter))))
@@ -239,7 +259,10 @@ class Planner {
     return this.#lastOf(group);
   }
 
-  /** The slot to restore. If that is not possible it is reported, and the result is what there is. */
+  /**
+   * The slot to which a group is restored. If the archive cannot rebuild it, records why and
+   * returns 0.
+   */
   async #restorable(group: number): Promise<number> {
     if (this.#bounds?.upper.reach.has(group) === false) await this.#unlisted(group, this.#bounds);
     const start = await this.#startOf(group);
@@ -249,9 +272,9 @@ class Planner {
     return 0;
   }
 
-  /** The mark after the time does not list the group. */
+  /** Handles a group that the upper mark does not list. */
   async #unlisted(group: number, { lower, upper }: Bounds): Promise<void> {
-    // Its table was deleted under a version that published no marks.
+    // The group's table may have been deleted under a version that published no marks.
     const isBeforeMarks = lower === undefined && upper.previous === undefined;
     if (isBeforeMarks && (await this.#lastOf(group)) > 0) {
       this.#findings.warn(
@@ -289,7 +312,10 @@ class Planner {
     this.#findings.warnEmpty(groups.filter((group) => this.#archived.get(group) === 0));
   }
 
-  /** Completes the cut's transactions, and finds the index updates that it may disagree with. */
+  /**
+   * Extends the cut until its transactions are consistent, and finds the index updates to queue
+   * again.
+   */
   async #consistent(restored: Slots): Promise<Pick<RestorePlan, 'slots' | 'requeued'>> {
     const start = new Map(restored);
     // Groups that were created or deleted around that time take part in transactions too.
@@ -309,7 +335,7 @@ class Planner {
 
   async #read(start: Slots, restored: Slots): Promise<LogWindow> {
     const window = new LogWindow(this.#archive);
-    const { lower, upper, doubt } = await this.#window(start);
+    const { lower, upper, warning } = await this.#window(start);
     const hidden: number[] = [];
     for (const group of start.keys()) {
       const { after, last } = protocol.window(group, { lower, upper });
@@ -318,17 +344,20 @@ class Planner {
       const from = Math.max(after, await this.#archive.logBegins(group, until));
       if (from > after) hidden.push(group);
       await window.read(group, from, until).catch((error: unknown) => {
-        // An archive without marks promises nothing beyond the cut itself.
+        // An archive without marks guarantees nothing beyond the cut itself.
         if (this.#bounds !== undefined) this.#findings.damaged(error);
         else if (!(error instanceof ArchiveDamaged)) throw error;
       });
     }
-    if (doubt !== undefined) this.#findings.warn(doubt);
+    if (warning !== undefined) this.#findings.warn(warning);
     if (!window.isEmpty) await this.#checkHidden(hidden, restored);
     return window;
   }
 
-  /** A snapshot stands for part of the window, so some steps of these groups cannot be seen. */
+  /**
+   * Reports groups whose log in the window is partly replaced by a snapshot, which hides some
+   * steps.
+   */
   async #checkHidden(groups: readonly number[], restored: Slots): Promise<void> {
     for (const group of groups) {
       const births = await this.#archive.snapshots(group).births();
@@ -342,8 +371,11 @@ class Planner {
     }
   }
 
-  /** The marks around the cut. Where there are none nearby, times stand in for them. */
-  async #window(start: Slots): Promise<{ lower: Mark; upper: Mark; doubt?: string }> {
+  /**
+   * The marks around the cut. If none is near enough, slots that are chosen by timestamp replace
+   * them.
+   */
+  async #window(start: Slots): Promise<{ lower: Mark; upper: Mark; warning?: string }> {
     const byClock = async (offsetMs: number): Promise<Mark> => {
       const slots = new Map<number, number>();
       for (const [group, slot] of start) {
@@ -364,9 +396,9 @@ class Planner {
     const isAtOrigin = [...below.slots.values()].every((slot) => slot === 0);
     const isBounded = above === upper && (below === lower || isAtOrigin);
     if (isBounded) return { lower: below, upper: above };
-    const doubt =
+    const warning =
       'the control plane published no completeness mark near this time, so transactions and ' +
       "indexes are aligned by the nodes' clocks alone.";
-    return { lower: below, upper: above, doubt };
+    return { lower: below, upper: above, warning };
   }
 }

@@ -1,6 +1,7 @@
 /**
- * Writes the nodes and the archive of a new region from a restore plan, on any disks and stores. The new
- * region has a history and an archive of its own, so that neither region takes the other for itself.
+ * Writes the nodes and the archive of a new region from a restore plan, on any disks and object
+ * stores. The new region has its own history ID and archive, so that neither region mistakes the
+ * other's data for its own.
  */
 import { Archive } from '../../storage/archive/archive.ts';
 import { CompleteMarks } from '../../storage/archive/completeMarks.ts';
@@ -24,30 +25,32 @@ export interface RestoreTarget {
   readonly from: ObjectStore;
   /** The new region's archive, which must be empty. */
   readonly to: ObjectStore;
-  /** The new region's: see `newHistory`. */
+  /** The new region's history ID; see `newHistory`. */
   readonly history: string;
-  /** Opens an empty node, which is closed here. */
+  /** Opens an empty node. The restore closes it. */
   readonly open: (node: string) => Promise<FilledNode>;
   readonly progress?: ((group: number) => void) | undefined;
 }
 
 export interface RestoredGroup {
   readonly group: number;
-  /** Its last slot; 0: it is empty. */
+  /** The group's last slot; 0 if it is empty. */
   readonly slot: number;
 }
 
 export interface Restored {
-  /** The time that the new region is at. */
+  /** The time to which the region was restored. */
   readonly atMs: number;
-  /** It has every write that was acknowledged before this time; 0: there is no such proof. */
+  /**
+   * The region has every write that was acknowledged before this time; 0 if there is no such proof.
+   */
   readonly provenMs: number;
   /** The config of the new region, except for its addresses and its archive. */
   readonly region: RegionConfig;
   readonly groups: readonly RestoredGroup[];
-  /** What could not be proved. */
+  /** The guarantees that could not be proved. */
   readonly warnings: readonly string[];
-  /** What the archive lacks. Empty unless a partial restore was allowed. */
+  /** The data that the archive lacks. Empty unless a partial restore was allowed. */
   readonly missing: readonly string[];
 }
 

@@ -20,10 +20,10 @@ import { restoreRegion } from './restoreRegion.ts';
 import type { Restored } from './restoreRegion.ts';
 
 export interface RestoreToOptions extends RestoreRequest {
-  /** The region's folder, or any other with its `region.json`. */
+  /** The source region's folder, or any other folder with its `region.json`. */
   readonly from: string;
   readonly data: string;
-  /** Where the new region listens. */
+  /** Assigns the new region's listen addresses. */
   readonly placed: (region: RegionConfig) => Promise<RegionConfig>;
   readonly progress?: (group: number) => void;
 }
@@ -59,9 +59,10 @@ async function make(
   const target = { ...source, to, history, open, progress };
   const restored = await restoreRegion(plan, target).finally(() => to.close?.());
   for (const [twin, of] of twins) await copyItems(join(data, of), join(data, twin));
-  // Last: without it this is no region.
+  // The config is written last, because without it the folder is not a region.
   const disk = await realDisk(data);
-  // The region itself may go on, and its consumers are not to hear of what is done to a copy.
+  // Drop the Kinesis settings: the source region may still run, and its consumers must not receive
+  // changes to the copy.
   const { kinesis: _, ...config } = await placed(restored.region);
   const text = JSON.stringify({ ...config, archive: place }, null, 2);
   await replaceFile(disk, 'region.json', Buffer.from(`${text}\n`));
@@ -69,7 +70,10 @@ async function make(
   return restored;
 }
 
-/** Of the nodes that hold the same groups' items as an earlier one: which one. */
+/**
+ * Maps each node that stores the same groups as an earlier node to that node, whose items it can
+ * copy.
+ */
 function twinsOf(
   nodes: RegionConfig['nodes'],
   groups: readonly GroupConfig[],

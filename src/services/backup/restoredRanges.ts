@@ -1,6 +1,10 @@
 /**
- * What restored groups say that they own. What must hold: of what a group gave to another one as it split nothing
- * stays with it; each place of a table has one owner among them, though each was found by its own archive.
+ * Tracks the key ranges that restored groups own.
+ *
+ * Invariants:
+ * - A group that has split retains none of the items that it gave to its child.
+ * - Each key hash of a table has exactly one owner, although each group is restored from its own
+ *   archive.
  */
 import { invariants } from '../../protocol/split.ts';
 import type { Range } from '../../protocol/split.ts';
@@ -23,7 +27,10 @@ export function rangeIn(store: ItemStore, group: number): Range | undefined {
 export class RestoredRanges {
   readonly #tables = new Map<string, Range[]>();
 
-  /** Of a group as its log left it; gives what is its own alone, undefined: all of it. */
+  /**
+   * Records the range of a group whose log has been applied. Returns a filter that keeps only the
+   * items in that range, or undefined if the group owns all its items.
+   */
   note(
     store: ItemStore,
     group: number,
@@ -34,7 +41,10 @@ export class RestoredRanges {
     return range.generation === 1 ? undefined : (items) => ownItems(items, range);
   }
 
-  /** The groups of each table that was splitting, where parent and child disagree about it. */
+  /**
+   * The groups of each table whose split is incomplete: parent and child disagree about their
+   * ranges.
+   */
   halfSplit(): readonly (readonly number[])[] {
     return [...this.#tables.values()].flatMap((ranges) => {
       const owners = ranges.toSorted((a, b) => (a.from < b.from ? -1 : 1));

@@ -1,7 +1,10 @@
 /**
- * Backups of tables, as objects of the archive that need no others: they outlive their table, and what the
- * archive keeps of logs. What must hold: one that is listed was read back whole; what is read of it is what
- * was written, or the reading fails.
+ * Table backups, stored as self-contained objects in the archive. They outlive both their table and
+ * the archived logs.
+ *
+ * Invariants:
+ * - A backup is listed only after all of it has been read back and verified.
+ * - A read returns exactly what was written, or fails.
  */
 import { attributesBytes } from '../../item/size.ts';
 import { readStored } from '../../item/storedText.ts';
@@ -17,17 +20,17 @@ const partLength = 1 << 20;
 export const backupsPrefix = 'table-backup';
 const listPrefix = `${backupsPrefix}-list-`;
 const partsPrefix = (id: string): string => `${backupsPrefix}-part-${id}-`;
-/** Of an object that stands while a backup is being removed. */
+/** The prefix of a marker object that exists while a backup is being removed. */
 const leavingPrefix = `${backupsPrefix}-leaving-`;
 
 export interface Content {
-  /** The names of its objects. */
+  /** The names of the objects that hold the items. */
   readonly parts: readonly string[];
   readonly items: number;
   readonly bytes: number;
 }
 
-/** JSON in objects of the archive, each with its checksum. */
+/** Stores JSON values as archive objects, each with a checksum. */
 export class SealedObjects {
   readonly #store: ObjectStore;
 
@@ -54,7 +57,7 @@ export class SealedObjects {
   }
 }
 
-/** `Facts`: what is kept of a backup beside its items. */
+/** `Facts` is the metadata that is stored with each backup. */
 export class TableBackups<Facts extends { readonly id: string }> {
   readonly #store: ObjectStore;
   readonly #objects: SealedObjects;
@@ -64,9 +67,11 @@ export class TableBackups<Facts extends { readonly id: string }> {
     this.#objects = new SealedObjects(store);
   }
 
-  /** Of stored texts. It counts once it is listed. */
+  /**
+   * Writes items in their stored text form. The backup exists only once `list` has published it.
+   */
   async write(id: string, texts: AsyncIterable<string>): Promise<Content> {
-    // Somebody else may be writing it too.
+    // The name is random because another endpoint may be writing the same backup.
     const prefix = partsPrefix(id) + randomName();
     const content = { parts: [] as string[], items: 0, bytes: 0 };
     let [part, length]: [string[], number] = [[], 0];
@@ -90,7 +95,7 @@ export class TableBackups<Facts extends { readonly id: string }> {
     return this.#objects.put(listPrefix + backup.id, backup);
   }
 
-  /** What was written, and will never be listed. */
+  /** Deletes parts that were written but will never be listed. */
   async discard({ parts }: Content): Promise<void> {
     for (const name of parts) await this.#store.delete(name);
   }
@@ -99,7 +104,7 @@ export class TableBackups<Facts extends { readonly id: string }> {
     return (await this.#store.list(listPrefix)).map((name) => name.slice(listPrefix.length));
   }
 
-  /** Also where what lists it cannot be read. */
+  /** Returns true even if the backup's list entry is corrupted. */
   async isListed(id: string): Promise<boolean> {
     return (await this.#store.get(listPrefix + id)) !== undefined;
   }
@@ -120,16 +125,20 @@ export class TableBackups<Facts extends { readonly id: string }> {
     }
   }
 
-  /** First what makes it count. */
+  /** Removes the list entry first, so that a partly deleted backup is never listed. */
   async remove(id: string): Promise<void> {
-    // An archive that is full has room for nothing, and needs the removal most.
+    // Ignore a failure to write the marker: a full archive has no space for it, yet needs the
+    // removal most.
     await this.#objects.put(leavingPrefix + id, { id }).catch(() => undefined);
     await this.#store.delete(listPrefix + id);
     await this.removeParts(id);
     await this.#store.delete(leavingPrefix + id);
   }
 
-  /** Ends the removals that were interrupted. Parts that are merely not listed may be somebody's who still writes. */
+  /**
+   * Finishes interrupted removals. Unlisted parts without a marker are left alone, because another
+   * endpoint may still be writing them.
+   */
   async removeLeft(failed: (error: unknown) => void): Promise<void> {
     for (const name of await this.#store.list(leavingPrefix)) {
       const id = name.slice(leavingPrefix.length);
@@ -137,7 +146,7 @@ export class TableBackups<Facts extends { readonly id: string }> {
     }
   }
 
-  /** Of one that is not listed, and never will be. */
+  /** Deletes the parts of a backup that is not listed and never will be. */
   removeParts(id: string): Promise<void> {
     return this.#objects.remove(partsPrefix(id));
   }

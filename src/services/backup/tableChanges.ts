@@ -1,18 +1,19 @@
 /**
- * How a table differs between two times, from the archive alone. What must hold: the table as it was, with these
- * changes, is the table as it became.
+ * Computes how a table differs between two times, from the archive alone.
+ *
+ * Invariant: Applying the changes to the earlier table yields the later table.
  */
 import type { HeldItem, Point, TableHistory } from './tableHistory.ts';
 
-/** Stored texts; undefined: the item is not there. */
+/** An item's stored text at both times; undefined if it does not exist then. */
 export interface ItemChange {
   readonly before: string | undefined;
   readonly after: string | undefined;
-  /** When it was last written, about to the second. */
+  /** The time of the item's last write, accurate to about a second. */
   readonly atMs: number;
 }
 
-/** The end of a list comes after all. */
+/** Orders items by root and key. Undefined, the end of a list, sorts last. */
 function compare(a: HeldItem | undefined, b: HeldItem | undefined): number {
   if (a === undefined || b === undefined) return a === undefined ? 1 : -1;
   return a.root - b.root || Buffer.compare(a.key, b.key);
@@ -21,7 +22,7 @@ function compare(a: HeldItem | undefined, b: HeldItem | undefined): number {
 const nextOf = async (items: AsyncGenerator<HeldItem>): Promise<HeldItem | undefined> =>
   (await items.next()).value as HeldItem | undefined;
 
-/** From `fromMs` up to the time of `point`. Throws as `TableHistory.items` does. */
+/** Yields the changes from `fromMs` to the time of `point`. Throws as `TableHistory.items` does. */
 export async function* tableChanges(
   history: TableHistory,
   { point, fromMs }: { readonly point: Required<Point>; readonly fromMs: number },

@@ -1,7 +1,8 @@
 /**
- * The items of one table as they were, from the archive alone. What must hold: each group gives what it had at
- * one slot, and names the group that began where it ended then; so no item is missed or given twice, however
- * the table was splitting.
+ * Reads the items of a table as they were at an earlier point, from the archive alone.
+ *
+ * Invariant: No item is missed or returned twice, even during a split. Each group supplies its
+ * items as of one slot, and names the group whose range followed its own at that slot.
  */
 import { parentOf } from '../../protocol/streams.ts';
 import type { Group } from '../../protocol/streams.ts';
@@ -13,30 +14,33 @@ import { writesOf } from '../node/archiving/archivedCommand.ts';
 import type { ArchiveAccess } from './archiveAccess.ts';
 
 export interface Point {
-  /** The table's id. */
+  /** The table's ID. */
   readonly table: string;
-  /** The groups that it was made with. */
+  /** The groups with which the table was created. */
   readonly roots: readonly number[];
-  /** By the numbers of all its groups: a slot of each that has a write, and so comes into the archive. */
+  /**
+   * A slot for each of the table's groups. Each of these slots holds a write, and so will be
+   * archived.
+   */
   readonly slots: Readonly<Record<number, number>>;
-  /** A time before those; undefined: the slots themselves are meant. */
+  /** A time before those slots. If undefined, the point is at the slots themselves. */
   readonly atMs?: number;
 }
 
 export interface HeldItem {
-  /** Which of the point's roots its group comes from. */
+  /** The index of the root from which the item's group descends. */
   readonly root: number;
   readonly key: Uint8Array;
   readonly text: string;
 }
 
 export interface WriteTimes {
-  /** Undefined: the archive has no write of it. */
+  /** The time of an item's last write, or undefined if the archive has none. */
   of(key: Uint8Array): Promise<number | undefined>;
   close(): Promise<void>;
 }
 
-/** It is of no use to try again. */
+/** Creates the error for data that the archive has lost, for which a retry is pointless. */
 export const lost = (why: string): Error => new ArchiveDamaged(why);
 export const isLost = (error: unknown): boolean => error instanceof ArchiveDamaged;
 
@@ -49,14 +53,20 @@ export class TableHistory {
     this.#scratch = scratch;
   }
 
-  /** The archive is some seconds behind; and of its last segment it may learn the times only with the next. */
+  /**
+   * Whether the archive has reached a point. It lags by a few seconds, and the timestamps of its
+   * last segment may arrive only with the next segment.
+   */
   async reaches({ slots }: Point): Promise<boolean> {
     for (const [group, slot] of Object.entries(slots))
       if (((await this.#archive.slotAt(Number(group), Infinity)) ?? 0) < slot) return false;
     return true;
   }
 
-  /** The archive of a child begins a moment after the child itself, and has nothing earlier. */
+  /**
+   * The first slot of a group's archive. A split's child is archived only from shortly after the
+   * split.
+   */
   async #bornAt(group: number): Promise<number> {
     return (await this.#archive.snapshots(group).births()).at(-1)?.slot ?? 0;
   }
@@ -71,7 +81,10 @@ export class TableHistory {
     return slot;
   }
 
-  /** Whether it can tell how a table was at a time, as far as is known yet. `groups`: all that it has now. */
+  /**
+   * Whether the archive can restore a table to a time, as far as is known so far. `groups` lists
+   * all of the table's current groups.
+   */
   async tells(groups: readonly Group[], atMs: number): Promise<boolean> {
     if (atMs < ((await this.#archive.owner())?.sinceMs ?? 0)) return false;
     const slots = new Map<Group, number>();
@@ -79,7 +92,7 @@ export class TableHistory {
       const parent = parentOf(groups, each);
       if (parent !== undefined && (slots.get(parent) ?? 0) < each.base) continue;
       const slot = await this.#archive.slotAt(each.group, atMs);
-      // A root that has no times at all is about to list its first segment.
+      // A root without any timestamps is about to archive its first segment.
       const isUnknown = async (): Promise<boolean> =>
         parent !== undefined || (await this.#archive.newestMs(each.group)) !== undefined;
       if (slot === undefined && (await isUnknown())) return false;
@@ -88,12 +101,14 @@ export class TableHistory {
     return true;
   }
 
-  /** Their stored texts. Throws `ArchiveDamaged` where they cannot be had, now or later. */
+  /**
+   * Yields the items' stored texts. Throws `ArchiveDamaged` if they are permanently unavailable.
+   */
   async *items(point: Point, signal: AbortSignal): AsyncGenerator<string> {
     for await (const { text } of this.held(point, signal)) yield text;
   }
 
-  /** The same, by their roots and then by their keys. */
+  /** Yields the items with their keys, ordered by root and then by key. */
   async *held(point: Point, signal: AbortSignal): AsyncGenerator<HeldItem> {
     const { engine, close } = await this.#scratch();
     try {
@@ -119,7 +134,10 @@ export class TableHistory {
     }
   }
 
-  /** The writes to one group's items after a time and up to a point, as many as were archived together. */
+  /**
+   * Yields the writes to one group's items after `fromMs` and up to a point, one archived part at a
+   * time.
+   */
   async *#writes(
     group: number,
     point: Required<Point>,
@@ -138,7 +156,7 @@ export class TableHistory {
       });
   }
 
-  /** When each item was last written, of those that were after `fromMs`; in a temporary folder. */
+  /** Indexes, in a temporary folder, the time of each item's last write after `fromMs`. */
   async writeTimes(
     point: Required<Point>,
     fromMs: number,
@@ -146,7 +164,7 @@ export class TableHistory {
   ): Promise<WriteTimes> {
     const { engine, close } = await this.#scratch();
     try {
-      // A child has a greater number than its parent, and the later writes.
+      // A child has a higher number than its parent, so its later writes overwrite the parent's.
       for (const group of Object.keys(point.slots).map(Number))
         for await (const writes of this.#writes(group, point, fromMs)) {
           const batch = engine.batch();

@@ -1,12 +1,16 @@
 /**
- * Where a restored region begins its groups: with the members that they began with, but for those on nodes that
- * have left since. What must hold: no two members of a group are on one node.
+ * Chooses the members of a restored group: its original members, except for those on nodes that
+ * have since left the region.
+ *
+ * Invariant: No two members of a group are on the same node.
  */
 import type { GroupConfig, RegionConfig } from '../region/regionConfig.ts';
 
 type Nodes = RegionConfig['nodes'];
 
-/** Others take the places of those that leave, from zones that have no member where there are any. */
+/**
+ * Moves each member on a leaving node to another node, preferably in a zone that has no member yet.
+ */
 export function withoutLeavers(group: GroupConfig, nodes: Nodes): GroupConfig {
   const entryOf = (node: string) => nodes.find(({ id }) => id === node);
   const taken = group.members.map(({ node }) => node).filter((node) => !entryOf(node)?.leaving);
