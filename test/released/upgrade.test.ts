@@ -43,7 +43,7 @@ it('takes the folders of the first release, and refuses one that is two formats 
   const checked = await triad('upgrade', '--check', '--data', folder);
   const started = await triad('node', '--config', config, '--node', 'n2');
   expect([checked.exitCode, started.exitCode]).toEqual([1, 2]);
-  expect(checked.stdout).toContain(`format ${ahead} (of a later program) is pinned on n2`);
+  expect(checked.stdout).toContain(`format ${ahead} (from a newer version) is pinned on n2`);
   expect(started.stderr).toContain(`n2 does not start: its folder is pinned to format ${ahead}`);
   expect(filesOf(folder)).toEqual(before);
 });

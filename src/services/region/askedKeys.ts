@@ -1,7 +1,9 @@
 /**
- * The keys of clients as the control plane knows them, for endpoints that have no file of their own. What must
- * hold: no request waits for the control plane; while it is away, what it said last counts, for half a day and no
- * longer.
+ * A cache of client access keys fetched from the control plane, for endpoints that have no
+ * credentials file of their own.
+ *
+ * Invariants: No request waits for the control plane. While the control plane is unavailable, the
+ * last fetched keys remain valid for at most 12 hours.
  */
 import { ageFromNow } from '../../world/age.ts';
 import type { BothClocks } from '../../world/age.ts';
@@ -14,7 +16,7 @@ export const trustedMs = 12 * 3_600_000;
 
 interface AskedKeysOptions extends BothClocks {
   readonly ask: () => Promise<readonly ClientKey[]>;
-  /** Told once each time that they begin not to be answered. */
+  /** Called on the first failure of each series of failed fetches. */
   readonly failed: (error: unknown) => void;
 }
 
@@ -33,7 +35,7 @@ export class AskedKeys implements ClientKeys {
     });
   }
 
-  /** They are asked for again and again by themselves, too. */
+  /** Fetches the keys now. A timer also calls this periodically. */
   async ask(): Promise<void> {
     const ageMs = ageFromNow(this.#o);
     try {

@@ -1,8 +1,12 @@
 /**
- * The authority of a region, whose certificates its processes believe, and the key files that it makes
- * for them. What must hold: whatever step a change of the authority has come to, a file of the last
- * step and one of this step still believe each other; no step is left out, wherever a run ends;
- * only the authority's own file can make others, and none are replaced by ones that would not believe them.
+ * A region's certificate authority (CA), and the key files that it issues to the region's
+ * processes.
+ *
+ * Invariants:
+ * - During a CA rotation, key files from two consecutive steps trust each other.
+ * - No rotation step is skipped, even if a run is interrupted.
+ * - Only the CA's own file can issue key files, and existing key files are never replaced by ones
+ *   that would not trust them.
  */
 import { X509Certificate } from 'node:crypto';
 import { generate } from 'selfsigned';
@@ -21,14 +25,17 @@ interface Signer {
   readonly cert: string;
 }
 
-/** How far the authority's change has come: the next one is believed, it signs, the last one is gone. */
+/**
+ * The steps of a CA rotation: the new CA is trusted ('believed'), the new CA signs ('signs'), and
+ * the old CA is removed ('alone').
+ */
 export type Step = 'believed' | 'signs' | 'alone';
 
 export interface MadeKeys {
   readonly files: readonly string[];
-  /** Undefined: the authority stays what it is. */
+  /** The rotation step that this run completed, or undefined if it did not rotate the CA. */
   readonly step: Step | undefined;
-  /** Where the authority ends before the files would: in how many days. */
+  /** Days until the CA expires. Set only if it expires before the new key files do. */
   readonly authorityDaysLeft: number | undefined;
 }
 
@@ -46,7 +53,7 @@ const pair =
   /-----BEGIN PRIVATE KEY-----[^-]+-----END PRIVATE KEY-----|-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
 async function newSigner(region: string, nowMs: number): Promise<Signer> {
-  // Of two with one name OpenSSL would try the wrong one.
+  // The name must be unique: given two CAs with the same name, OpenSSL would try the wrong one.
   const name = `${region} ${randomName()}`;
   const made = await generate(subject(region, 'authority', name), {
     ...common,
@@ -61,14 +68,14 @@ async function newSigner(region: string, nowMs: number): Promise<Signer> {
 }
 
 interface Authority {
-  /** The first one signs, all are believed. */
+  /** All signers are trusted, but only the first one signs. */
   readonly signers: readonly [Signer, ...Signer[]];
   readonly step: Step | undefined;
-  /** Not all key files of this step are written. */
+  /** True until all key files of this step have been written. */
   readonly isUnfinished?: boolean;
 }
 
-/** What step its change has come to stands before the keys, where PEM takes any text. */
+/** The rotation step is stored before the keys, where PEM allows arbitrary text. */
 const stepLine = /^# (believed|signs|alone)$/m;
 const unfinishedLine = '# unfinished\n';
 
@@ -100,9 +107,9 @@ async function changed(
 
 interface MakeKeysOptions {
   readonly region: RegionConfig;
-  /** Of the key files. */
+  /** The directory that holds the key files. */
   readonly disk: Disk;
-  /** The next step of putting another authority in the place of this one. */
+  /** Whether to perform the next step of a CA rotation. */
   readonly changeAuthority: boolean;
   readonly nowMs: number;
 }
@@ -116,14 +123,18 @@ export const noAuthority = (): BadConfig =>
 const textOf = async (disk: Disk, name: string): Promise<string> =>
   (await readWhole(disk, name))?.toString('utf8') ?? '';
 
-/** Whether a key file, and one that this authority makes, believe each other. */
+/** Whether an existing key file and a file issued by this CA would trust each other. */
 function fits(pem: string, { signers }: Authority): boolean {
   const [, own, ...believed] = pem.match(pair) ?? [];
   if (own === undefined || !believed.includes(signers[0].cert)) return false;
   return signers.some(({ cert }) => isMadeBy(new X509Certificate(own), new X509Certificate(cert)));
 }
 
-/** Undefined: the region gets its first keys. Another one than theirs would lock out all who have some. */
+/**
+ * Loads the existing CA, or returns undefined if the region has no keys yet. Throws if that CA did
+ * not issue the existing key files, because a different CA would lock out every process that uses
+ * them.
+ */
 async function keptAuthority({
   region,
   disk,
@@ -131,7 +142,8 @@ async function keptAuthority({
 }: MakeKeysOptions): Promise<Authority | undefined> {
   const kept = read(await textOf(disk, authorityFile));
   const all = (await disk.list()).filter((name) => name.endsWith('.pem') && name !== authorityFile);
-  // The file of a process that the config has no more is never renewed: an outdated authority fits it.
+  // Ignore the files of processes that are no longer in the config. They are never renewed, so an
+  // outdated CA would still match them.
   const own = ownersIn(region)
     .map(([role, name]) => keyFile(role, name))
     .filter((name) => all.includes(name));
@@ -163,7 +175,7 @@ async function writeKeys(o: MakeKeysOptions): Promise<MadeKeys> {
     await replaceFile(disk, authorityFile, written(kept));
     await disk.syncFolder();
   };
-  // First: files that nobody could renew would be of no use.
+  // Save the CA first, because key files cannot be renewed without it.
   await keep(authority);
   const files: string[] = [];
   for (const [role, name] of ownersIn(region)) {
@@ -179,10 +191,13 @@ async function writeKeys(o: MakeKeysOptions): Promise<MadeKeys> {
   return { files, step: isUnfinished ? step : undefined, authorityDaysLeft };
 }
 
-/** A key file for each process of the region, and one for its clients. Throws `BadConfig`. */
+/**
+ * Writes a key file for each process of the region, and one for its clients. Throws `BadConfig`.
+ */
 export async function makeKeys(o: MakeKeysOptions): Promise<MadeKeys> {
   const unlock = await o.disk.lock('lock').catch((error: unknown) => {
-    // No lock holds there; keys are not worth refusing for that.
+    // Locks do not work on network file systems. Generate the keys without a lock instead of
+    // failing.
     if (error instanceof NetworkFolder) return (): Promise<void> => Promise.resolve();
     throw error;
   });

@@ -1,19 +1,22 @@
-/** What is to be done about the keys of a process: without a good certificate it speaks to nobody any more. */
+/**
+ * Warnings and health reports about a process's TLS certificate. Without a valid certificate, the
+ * process cannot communicate with the rest of its region.
+ */
 import { wallMs } from '../../world/clock.ts';
 import { everyLook } from '../../world/fileAgain.ts';
 import type { Warn } from '../../world/fileAgain.ts';
 import type { KeyRing } from '../../world/keys.ts';
 
 const dayMs = 86_400_000;
-/** So long before its end operators are told. */
+/** How long before a certificate expires the warnings start. */
 const soonMs = 30 * dayMs;
 
-/** Undefined: it has none. */
+/** Time until the certificate expires, or undefined if the process has no certificate. */
 export function certificateLeftMs(keys: Pick<KeyRing, 'endsMs'> | undefined): number | undefined {
   return keys && keys.endsMs - wallMs();
 }
 
-/** What to do about a certificate that ends soon; undefined: nothing yet. */
+/** Returns a warning if the certificate has expired or expires soon. */
 export function certificateEnds(leftMs: number | undefined): string | undefined {
   if (leftMs === undefined || leftMs > soonMs) return undefined;
   const days = Math.floor(leftMs / dayMs);
@@ -22,12 +25,12 @@ export function certificateEnds(leftMs: number | undefined): string | undefined 
   return `its certificate ${ends}: run triad keys again and distribute the files`;
 }
 
-/** As /health tells them. */
+/** Problems with the process's keys, as listed by /health. */
 export function keysReasons(keys: KeyRing | undefined): readonly string[] {
   return [certificateEnds(certificateLeftMs(keys)), keys?.unusable].flatMap((why) => why ?? []);
 }
 
-/** Of a process that has nothing else to complain of. */
+/** The health report of a process whose only possible problems are with its keys. */
 export function keysHealth(keys: KeyRing | undefined): {
   readonly healthy: boolean;
   readonly reasons: readonly string[];
@@ -36,7 +39,10 @@ export function keysHealth(keys: KeyRing | undefined): {
   return { healthy: reasons.length === 0, reasons };
 }
 
-/** Tells each reason as it comes up, for as long as the process lives: an end once a day. */
+/**
+ * Logs each new problem with the keys for the lifetime of the process. An expiry warning counts
+ * down in days, so it is repeated once a day.
+ */
 export function warnOfKeys(keys: KeyRing, warn: Warn): void {
   let told: readonly string[] = [];
   const look = (): void => {

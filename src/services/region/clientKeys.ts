@@ -1,6 +1,8 @@
 /**
- * The keys of DynamoDB's clients, and the tables that they are for: from a file of profiles, as AWS's programs have
- * it, with `triad_read` and `triad_write` beside a key. What must hold: a key without either may do all.
+ * Access keys of DynamoDB clients and their table permissions. They are read from an AWS
+ * credentials file, in which a profile may also have `triad_read` and `triad_write` settings.
+ *
+ * Invariant: A key with neither setting has full access.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { parse } from 'ini';
@@ -8,13 +10,16 @@ import { FileAgain } from '../../world/fileAgain.ts';
 import type { Warn } from '../../world/fileAgain.ts';
 import { BadConfig } from './regionConfig.ts';
 
-/** Where the control plane tells them. */
+/** The HTTP path at which the control plane serves the access keys. */
 export const accessPage = '/access';
 
-/** Names of tables; `*` stands for any letters. Undefined: all tables. */
+/**
+ * The tables that a key may access, as name patterns in which `*` matches any characters. A key
+ * without rights may access all tables.
+ */
 export interface Rights {
   readonly read: readonly string[];
-  /** They may be read, too. */
+  /** Write access implies read access. */
   readonly write: readonly string[];
 }
 
@@ -26,11 +31,11 @@ export interface ClientKey {
 }
 
 export interface ClientKeys {
-  /** Its secret. */
+  /** Returns the secret access key for this key ID. */
   get(keyId: string): string | undefined;
-  /** Undefined: it may do all. */
+  /** Returns undefined if the key has full access. */
   rightsOf(keyId: string): Rights | undefined;
-  /** Nobody can tell now who has a key. */
+  /** True if keys cannot be verified at present, because the cached ones are missing or too old. */
   readonly isBlind?: boolean;
 }
 
@@ -40,7 +45,7 @@ const isSection = (value: unknown): value is Readonly<Record<string, unknown>> =
 const listIn = (value: unknown): readonly string[] =>
   (typeof value === 'string' ? value : '').split(/[\s,]+/).filter((name) => name !== '');
 
-/** The settings that AWS's programs read from a profile. triad uses only the first two. */
+/** The settings that AWS tools read from a profile. triad uses only the first two. */
 const awsSettings = new Set(
   `aws_access_key_id aws_secret_access_key aws_session_token aws_security_token aws_account_id
   account_id_endpoint_mode api_versions auth_scheme_preference ca_bundle cli_auto_prompt
@@ -58,7 +63,7 @@ const awsSettings = new Set(
 const settingsIn = (section: Readonly<Record<string, unknown>>): readonly string[] =>
   Object.keys(section).filter((name) => !isSection(section[name]));
 
-/** A key without rights may do everything, so a misspelt line must not be ignored. */
+/** A key without rights has full access, so a misspelt setting must be rejected. */
 function rightsIn(
   section: Readonly<Record<string, unknown>>,
   profile: string,
@@ -66,7 +71,7 @@ function rightsIn(
   const { triad_read: read, triad_write: write, ...others } = section;
   const unknown = settingsIn(others).find((name) => !awsSettings.has(name));
   if (unknown !== undefined) {
-    // The line may be a secret that has lost its name, and this message is logged.
+    // The line may be a secret without its setting name, and this message is logged.
     const shown = /^[a-z]+(?:[_. -][a-z]+)*(?![\w/+])/i.exec(unknown)?.[0].slice(0, 32);
     throw new Error(
       `unknown setting ${shown === undefined ? '' : `${shown} `}in [${profile}]; expected ` +
@@ -77,7 +82,10 @@ function rightsIn(
   return { rights: { read: listIn(read), write: listIn(write) } };
 }
 
-/** Rights under a misspelt heading, or above the first, would leave their key unrestricted. */
+/**
+ * Rights under a misspelt profile name, or before the first profile, would leave their key
+ * unrestricted.
+ */
 function refuseStrayRights(section: Readonly<Record<string, unknown>>, profile: string): void {
   const stray = settingsIn(section).find((name) => /^triad|[_.-](read|write)s?$/i.test(name));
   if (stray === undefined) return;
@@ -85,7 +93,7 @@ function refuseStrayRights(section: Readonly<Record<string, unknown>>, profile: 
   throw new Error(`${stray} ${where} belongs to no key; move it beside aws_access_key_id`);
 }
 
-/** A point in a profile's name makes a section within a section of it. */
+/** Recursive, because `ini` parses a dot in a profile name as a nested section. */
 function keysIn(section: Readonly<Record<string, unknown>>, profile = ''): readonly ClientKey[] {
   const { aws_access_key_id: keyId, aws_secret_access_key: secret } = section;
   const isPair = typeof keyId === 'string' && typeof secret === 'string';
@@ -95,19 +103,22 @@ function keysIn(section: Readonly<Record<string, unknown>>, profile = ''): reado
   const within = Object.entries(section).flatMap(([name, value]) =>
     isSection(value) ? keysIn(value, profile === '' ? name : `${profile}.${name}`) : [],
   );
-  // Anybody could sign with an empty secret.
+  // Skip a key with an empty secret, because anyone could sign with it.
   return isPair && secret !== ''
     ? [{ profile, keyId, secret, ...rightsIn(section, profile) }, ...within]
     : within;
 }
 
-/** As for AWS's programs, a comment begins after a space: `ini` would cut a secret short at any `#` or `;`. */
+/**
+ * AWS tools start a comment only after a space, but `ini` would truncate a secret at any `#` or
+ * `;`.
+ */
 const withWholeSecrets = (text: string): string =>
   text.replace(/(?<=^[ \t]*aws_secret_access_key[ \t]*=[ \t]*)[^\s"'#;]\S*/gm, (secret) =>
     secret.replace(/(?<!\\)[#;]/g, '\\$&'),
   );
 
-/** Either one would be taken for the other. */
+/** Profiles that share an access key ID must agree, because a request does not name its profile. */
 function refuseTwice(keys: readonly ClientKey[]): void {
   const byId = new Map<string, ClientKey>();
   for (const key of keys) {
@@ -131,7 +142,7 @@ function readClientKeys([text = '']: readonly string[]): readonly [ClientKey, ..
   );
 }
 
-/** Read again when it was replaced. Throws `BadConfig`. */
+/** Opens a credentials file, and reloads it whenever it is replaced. Throws `BadConfig`. */
 export function clientKeyFile(
   path: string,
   warn?: Warn,
@@ -143,7 +154,7 @@ export function clientKeyFile(
   }
 }
 
-/** Of keys that may change at any time. */
+/** Creates a lookup by key ID over a list of keys that may be replaced at any time. */
 export function clientKeysOf(current: () => readonly ClientKey[]): ClientKeys {
   let all: readonly ClientKey[] | undefined;
   let byId: ReadonlyMap<string, ClientKey> = new Map();

@@ -1,7 +1,8 @@
 /**
- * Whether a config is the one that a node's data began with. What must hold: a node whose data lie in
- * other groups than its config says, or are another node's, does not start: keys would be looked for
- * where they are not, and members would count that are none.
+ * Checks that a node's config matches the one with which its data was created.
+ *
+ * Invariant: A node does not start if its data has different groups than the config, or belongs to
+ * another node. It would look for keys in the wrong groups, and count non-members towards quorums.
  */
 import type { Identity } from '../../storage/identity.ts';
 import type { LogMode } from '../../storage/log/log.ts';
@@ -12,7 +13,10 @@ import { beginningsOf } from './terms.ts';
 
 const putBack = "Restore the region's original region.json";
 
-/** What of a config does not fit the identity that stands with the data; undefined: all fits. */
+/**
+ * Compares the config with the identity stored beside the data. Describes the first mismatch, or
+ * returns undefined if there is none.
+ */
 export function misfit(own: Identity, region: RegionConfig, node: string): string | undefined {
   if (own.node !== node) {
     return (
@@ -48,19 +52,19 @@ export function misfit(own: Identity, region: RegionConfig, node: string): strin
   );
 }
 
-/** What a log tells that was begun before there were identities. */
+/** The contents of a log written by a version that did not store an identity file. */
 export interface EarlierLog {
-  /** `up`: no record of it is damaged. */
+  /** The mode is `up` if no record is damaged. */
   readonly mode: LogMode;
-  /** The groups that it holds something of. */
+  /** The groups that have records in the log. */
   readonly groups: readonly number[];
-  /** Whose records they are; '': nobody's any more, undefined: it does not say. */
+  /** The replica that owns the group's records: '' if it was removed, undefined if not recorded. */
   replicaOf(group: number): string | undefined;
 }
 
 /**
- * The same of data without an identity. The log of a node that was there when the region began has
- * something of each group that began with a member there.
+ * Like `misfit`, for data without an identity file. If a node has existed since the region was
+ * created, its log has records of every group with an initial member on that node.
  */
 export function earlierMisfit(
   log: EarlierLog,

@@ -1,7 +1,9 @@
 /**
- * Who is served at the endpoint, and by which certificate it is known: from files, which are read again
- * when they were replaced. What must hold: whoever reaches it from another machine is encrypted, and has
- * a secret that does not stand in a manual, unless anybody is to be served.
+ * The endpoint's access keys and TLS certificate. Both come from files that are reloaded when they
+ * are replaced.
+ *
+ * Invariant: An endpoint that other machines can reach uses TLS. Unless authentication is disabled,
+ * it also does not accept the public default access key.
  */
 import { hostname } from 'node:os';
 import { resolve } from 'node:path';
@@ -15,32 +17,32 @@ import type { Warn } from '../../world/fileAgain.ts';
 import { readCertificate } from '../../world/keys.ts';
 import type { Address } from '../../world/wire.ts';
 
-/** Where an endpoint listens unless told otherwise. */
+/** The default listen address of an endpoint. */
 export const loopback = '127.0.0.1';
 
 export interface AccessFlags {
   readonly host: string;
   readonly auth: boolean;
-  /** A file of profiles, as AWS's programs have it. */
+  /** Path to an AWS credentials file. */
   readonly credentials?: string;
-  /** The control plane is asked for the keys. */
+  /** Whether to fetch the access keys from the control plane. */
   readonly authority?: boolean;
   readonly certificate?: string;
   readonly certificateKey?: string;
 }
 
 export interface Access {
-  /** Undefined: whoever comes is served. */
+  /** If undefined, and the keys do not come from the control plane, authentication is disabled. */
   readonly secrets?: ClientKeys;
-  /** The control plane knows the keys. */
+  /** Whether the access keys are fetched from the control plane. */
   readonly isAsked?: boolean;
-  /** Undefined: it speaks plain HTTP. */
+  /** If undefined, the endpoint uses plain HTTP. */
   readonly certificate?: { readonly current: SecureContextOptions };
-  /** The profile of the first key, where keys are given. */
+  /** The profile of the first key, if a credentials file was given. */
   readonly profile?: string;
 }
 
-/** Of a region on one machine: it keeps out who came by mistake, and nobody else. */
+/** The default access key of a region on one machine. It guards against accidental access only. */
 export const localKey = 'local';
 export const localKeys = clientKeysOf(() => local);
 const local = [{ profile: localKey, keyId: localKey, secret: localKey }] as const;
@@ -94,7 +96,7 @@ function secretsOf({ host, auth, credentials, authority = false }: AccessFlags, 
   );
 }
 
-/** Throws `BadConfig`; `warn` is told of files that are replaced by ones that cannot be used. */
+/** Throws `BadConfig`. Calls `warn` if a file is later replaced by an unusable one. */
 export const accessOf = (flags: AccessFlags, warn?: Warn): Access => {
   const certificate = certificateOf(flags, warn);
   return { ...secretsOf(flags, warn), ...(certificate && { certificate }) };
@@ -111,7 +113,7 @@ export function endpointUrl({ host, port }: Address, scheme = 'http'): string {
   return `${scheme}://${shown}:${port}`;
 }
 
-/** What sets up a client in a shell: the official ones all read it. */
+/** A shell command that sets the environment variables read by all official AWS clients. */
 export function clientLine(
   {
     host,
@@ -121,7 +123,7 @@ export function clientLine(
   { certificate, profile, isAsked }: Pick<Access, 'certificate' | 'profile' | 'isAsked'> = {},
 ): string {
   const scheme = certificate === undefined ? 'http' : 'https';
-  // boto3 and version 1 of the AWS CLI know the region by the second name alone.
+  // boto3 and version 1 of the AWS CLI read only AWS_DEFAULT_REGION.
   const beginning =
     `For DynamoDB's clients: export AWS_ENDPOINT_URL_DYNAMODB=${endpointUrl({ host, port }, scheme)} ` +
     'AWS_REGION=local AWS_DEFAULT_REGION=local';

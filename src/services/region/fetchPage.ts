@@ -1,6 +1,7 @@
 /**
- * The pages of other processes, as their side doors show them. What must hold: a page comes in time and
- * is no larger than it may be, or it is an error.
+ * An HTTP client for the JSON pages that other processes serve on their admin ports.
+ *
+ * Invariant: A request fails if it times out or if the response exceeds the size limit.
  */
 import { Agent, request } from 'node:http';
 import type { ClientRequest, IncomingMessage, RequestOptions } from 'node:http';
@@ -12,7 +13,7 @@ import type { Address } from '../../world/wire.ts';
 const askMs = 2_000;
 const pageBytesMax = 64 << 20;
 
-/** Connections that are kept for the next page. */
+/** Keep-alive agents, which reuse connections between requests. */
 export interface Agents {
   readonly plain: Agent;
   readonly secured: SecuredAgent;
@@ -28,12 +29,12 @@ export function keptAgents(): Agents {
 export interface FetchOptions {
   readonly agents?: Agents;
   readonly keys?: KeyRing | undefined;
-  /** Without keys: it speaks HTTPS, by a certificate that the system believes, as an endpoint does. */
+  /** If there are no `keys`, use HTTPS with the system's trusted CAs, as an endpoint requires. */
   readonly isHttps?: boolean;
   readonly timeoutMs?: number;
-  /** By address and path: pages that need not be sent again as long as they are as they were. */
+  /** An ETag cache, keyed by address and path, which avoids transferring unchanged pages. */
   readonly kept?: Map<string, KeptPage>;
-  /** JSON that is posted. */
+  /** If set, this JSON is sent in a POST request. */
   readonly body?: string;
 }
 
@@ -42,7 +43,7 @@ interface KeptPage {
   readonly page: unknown;
 }
 
-/** One JSON page of a process, in time; whatever else comes is an error. */
+/** Fetches and parses one JSON page. Rejects on a timeout, an error status or invalid JSON. */
 export async function fetchPage(
   address: Address,
   path: string,
@@ -51,7 +52,9 @@ export async function fetchPage(
   return asSpoken(o, (ask) => fetched(address, path, o, ask));
 }
 
-/** What the wall clock of a process says, in whole seconds: every answer of HTTP has it, whatever its status. */
+/**
+ * Reads a process's wall clock, to the second, from the Date header that every HTTP response has.
+ */
 export function dateAt({ host, port }: Address, o: Pick<FetchOptions, 'keys'>): Promise<number> {
   const asking = (ask: Ask): Promise<number> =>
     new Promise((done, failed) => {
@@ -67,7 +70,10 @@ export function dateAt({ host, port }: Address, o: Pick<FetchOptions, 'keys'>): 
   return asSpoken(o, asking);
 }
 
-/** With TLS or without, as the keys have it. */
+/**
+ * Sends a request with or without TLS, depending on the keys. If mTLS is optional, falls back to
+ * plain HTTP.
+ */
 function asSpoken<T>(o: FetchOptions, asking: (ask: Ask) => Promise<T>): Promise<T> {
   const { keys, agents } = o;
   const plainly = (): Promise<T> =>
@@ -83,11 +89,11 @@ function asSpoken<T>(o: FetchOptions, asking: (ask: Ask) => Promise<T>): Promise
   return isOffered ? securely.catch(plainly) : securely;
 }
 
-/** Of what fetching a page has thrown: TLS was spoken to a process that answers without. */
+/** Whether a fetch failed because it used TLS with a server that answers in plain HTTP. */
 export const isPlain = ({ code, message }: NodeJS.ErrnoException): boolean =>
   code === 'EPROTO' && /wrong version number|packet length too long/.test(message);
 
-/** Gives a value to a process, which may get it twice. */
+/** Posts a value as JSON. The server may receive it twice. */
 export async function postPage(
   address: Address,
   path: string,

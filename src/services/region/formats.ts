@@ -1,6 +1,8 @@
 /**
- * What nodes write that earlier programs would misread, numbered from 1 in the order in which it came; 0 is
- * what the first release wrote. What must hold: a row is added at the end, and none ever changes.
+ * The data formats that nodes write and that older versions would misread. They are numbered from 1
+ * in order of introduction; format 0 is that of the first release.
+ *
+ * Invariant: New formats are appended to the list, and existing entries never change.
  */
 import { createRequire } from 'node:module';
 import { init } from '../../protocol/deployment.ts';
@@ -10,7 +12,8 @@ import type { Identity } from '../../storage/identity.ts';
 
 const formats = [
   'secondary indexes',
-  // A disk that has not got it is given no such group: nobody has to wait for it.
+  // Such a group is never assigned to a disk that lacks this format, so it can be used without
+  // waiting for all nodes.
   'groups of tables',
   'splits',
   'transactions',
@@ -27,26 +30,32 @@ export const formatOf = (name: FormatName): number => 1 + formats.indexOf(name);
 
 export function formatText(format: number): string {
   const name = format === 0 ? 'the first release' : formats[format - 1];
-  return `format ${format} (${name ?? 'of a later program'})`;
+  return `format ${format} (${name ?? 'from a newer version'})`;
 }
 
 export interface Program {
   readonly version: string;
-  /** The newest format that it reads. */
+  /** The newest format that this version can read. */
   readonly reads: number;
 }
 
 const { version } = createRequire(import.meta.url)('bisim/package.json') as Program;
 export const program: Program = { version, reads: newestFormat };
 
-/** By these words programs of before the numbers tell in their terms what they read, and hear it. No more are added. */
+/**
+ * Versions that predate format numbers send and expect these handshake flags instead. Do not add
+ * any more.
+ */
 const flagged = { readsSeveral: 1, splits: 3, transacts: 4, streams: 5 };
 type Flag = keyof typeof flagged;
 type Flags = { readonly [flag in Flag]?: boolean | undefined };
 
 export const flags: Flags = Object.fromEntries(Object.keys(flagged).map((flag) => [flag, true]));
 
-/** Of a node's terms, if it is new enough to have any. One that pins nothing may have written all that it reads. */
+/**
+ * Reads a node's format versions from its handshake, which the oldest versions do not send. A node
+ * that does not pin formats may have written any format that it can read.
+ */
 export function toldIn(terms: (Flags & { readonly formats?: Told | undefined }) | undefined): Told {
   if (terms?.formats !== undefined) return terms.formats;
   const told = Object.entries(flagged).filter(([flag]) => terms?.[flag as Flag] === true);
@@ -54,14 +63,20 @@ export function toldIn(terms: (Flags & { readonly formats?: Told | undefined }) 
   return { reads, pinned: reads, inUse: 0 };
 }
 
-/** A region never goes back behind the program that it began with, and never waits for a pin of its formats. */
+/**
+ * The formats of a new region. It cannot be downgraded below the version that created it, so it
+ * never waits for these formats to be pinned.
+ */
 export const bornWith: Kept = { pinned: newestFormat, inUse: newestFormat };
 
-/** Whether the program that ran last on a folder kept its formats. */
+/** Whether the last version that ran in a data directory recorded its formats there. */
 export const isRecorded = ({ formats: kept, starts }: Identity): boolean =>
   kept !== undefined && kept.starts === starts;
 
-/** Of a node's folder. Where an earlier program ran there, all is pinned that it may have written. */
+/**
+ * The formats of a node's data directory. If an older version ran there, every format that it may
+ * have written counts as pinned.
+ */
 export function keptIn(identity: Identity | undefined): Kept {
   if (identity === undefined) return init;
   const { pinned, inUse } = identity.formats ?? init;

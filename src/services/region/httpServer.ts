@@ -1,6 +1,8 @@
 /**
- * The side door of a process for its operators: health, metrics and status over HTTP. What must hold: it takes
- * nothing but small JSON at the pages that are for that, and listens where it is told to, never beyond.
+ * The admin HTTP server of a process, which serves health, metrics and status to operators.
+ *
+ * Invariants: The server accepts only small JSON bodies, and only at paths that have a POST
+ * handler. It listens only on the configured address.
  */
 import { createServer } from 'node:http';
 import type { IncomingMessage, RequestListener, Server } from 'node:http';
@@ -14,23 +16,23 @@ import type { Address } from '../../world/wire.ts';
 export interface Page {
   readonly type: 'application/json' | 'text/plain; version=0.0.4' | 'text/html; charset=utf-8';
   readonly body: string;
-  /** 200 unless given. */
+  /** Default: 200. */
   readonly status?: 400 | 413 | 415 | 503;
-  /** What a browser lets it do: its content security policy. */
+  /** The Content-Security-Policy header. */
   readonly policy?: string;
-  /** What the body is known by: another body has another one. */
+  /** The ETag header. It must change whenever the body does. */
   readonly tag?: string;
 }
 
-/** Whoever asks has this page already. */
+/** A 304 response: the client already has the page with this ETag. */
 export interface KnownPage {
   readonly known: string;
 }
 
-/** Is given the tag of the page that whoever asks has already, or ''. */
+/** Handles a GET request. Receives the request's If-None-Match header, or '' if there is none. */
 export type PageMaker = (known: string) => Page | KnownPage | Promise<Page>;
 
-/** A page to which JSON is posted. It throws where that is not what it takes. */
+/** Handles a POST request with a JSON body. Throws if the body is invalid. */
 export interface Taker {
   take(json: unknown): void;
 }
@@ -47,14 +49,14 @@ export const jsonPage = (value: unknown): Page => ({
 const requestMs = 5_000;
 const postedBytesMax = 1 << 20;
 
-/** Whoever looks whether a process lives has no keys. */
+/** These paths need no client certificate, because health probes do not have one. */
 const openPages = new Set(['/health', '/ready']);
 
 const strangerPage = {
   error: 'client certificate required: present one that `triad keys` issued for this region',
 };
 
-/** Where keys are offered only, pages are read without them. */
+/** While mTLS is optional (`offered`), pages are served over plain HTTP. */
 const secures = (keys: KeyRing | undefined): keys is KeyRing => keys?.isOffered === false;
 
 function serverOf(keys: KeyRing | undefined, answer: RequestListener): Server {
@@ -80,7 +82,8 @@ const refusal = (status: 400 | 413 | 415, error: string): Page => ({
 });
 
 async function taken(request: IncomingMessage, taker: Taker): Promise<Page> {
-  // A page of another site cannot have a browser send this type.
+  // Prevents cross-site request forgery: a page from another origin cannot make a browser send this
+  // content type.
   if (request.headers['content-type'] !== 'application/json') return refusal(415, 'JSON only');
   if (!(Number(request.headers['content-length']) <= postedBytesMax))
     return refusal(413, `Content-Length must be given and at most ${postedBytesMax} bytes`);

@@ -1,22 +1,22 @@
 /**
- * Whether the addresses that a process is to listen on are free, asked before it touches anything.
- * Who takes one later is refused by the listening itself.
+ * Checks that a process's listen addresses are free before the process changes anything. If a port
+ * is taken after this check, the later listen call fails instead.
  */
 import { createServer } from 'node:net';
 import type { Address } from '../../world/wire.ts';
 
-/** Somebody listens there already. */
+/** Another process is already listening on the address. */
 export class PortInUse extends Error {
   override readonly name = 'PortInUse';
 }
 
 export interface Wanted {
-  /** Whose address it is, for the message. */
+  /** The process that needs the address, for the error message. */
   readonly whose: string;
   readonly address: Address;
 }
 
-/** Throws PortInUse. `next`: what the user can do. */
+/** Throws `PortInUse`, with `next` in the message to tell the user what to do. */
 export async function portsFree(wanted: readonly Wanted[], next: string): Promise<void> {
   for (const { whose, address } of wanted) {
     const { host, port } = address;

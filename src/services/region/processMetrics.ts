@@ -1,10 +1,11 @@
 /**
- * What every process tells of itself in its metrics. What must hold: a process that has nothing to
- * do is not kept busy by its own measurements.
+ * The Prometheus metrics that every process reports about itself.
+ *
+ * Invariant: Collecting them does not keep an idle process busy.
  */
 import { collectDefaultMetrics, Registry } from 'prom-client';
 
-/** The delay of the event loop is looked at no more often: by default it would be every 10 ms. */
+/** The sampling interval for event loop delay, in milliseconds. The default is 10. */
 const eventLoopMonitoringPrecision = 200;
 
 export function processRegistry(): Registry {

@@ -1,9 +1,9 @@
-/** An address as people type it: HOST:PORT, a port alone, and IPv6 in brackets. */
+/** Parses an address typed by a user: HOST:PORT, a port alone, or an IPv6 host in brackets. */
 import type { Address } from '../../world/wire.ts';
 
 const portMax = 65_535;
 
-/** Undefined: it is none. */
+/** Returns undefined if the text is not a valid address. */
 export function readAddress(typed: string): Address | undefined {
   const [, host = '127.0.0.1', port] = /^(?:(.+):)?(\d{1,5})$/.exec(typed) ?? [];
   if (port === undefined || Number(port) < 1 || Number(port) > portMax) return undefined;

@@ -1,7 +1,10 @@
-/** A region as its config file says it: nodes, groups, times. Every role starts from this file. */
+/**
+ * The schema and loader of a region's config file, which lists its nodes, groups and timings. Every
+ * process of the region starts from this file.
+ */
 import { readFile } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
-// Every process of a region loads it: this part of the package takes 3 MB, where all of it takes 14.
+// Every process loads this file, so import only the part of zod that takes 3 MB, not all 14 MB.
 import { z } from 'zod/v3';
 import { regionFaults } from './regionFaults.ts';
 
@@ -15,32 +18,35 @@ const id = z.string().regex(/^[a-z0-9][a-z0-9-]{0,63}$/, 'lower-case letters, di
 const node = z.strictObject({
   id,
   zone: id,
-  /** Nodes of one zone that lose power together: for game days. */
+  /** Nodes in one rack of a zone lose power together. Used by game days. */
   rack: id.optional(),
-  /** `log`: it holds log replicas alone, in the places of failed ones. */
+  /** A `log` node hosts only log replicas, which stand in for failed replicas. */
   role: z.enum(['storage', 'log']).default('storage'),
-  /** Peers and clients. */
+  /** The listen address for peers and clients. */
   address,
-  /** Health, metrics and status over HTTP. */
+  /** The listen address for health, metrics and status over HTTP. */
   http: address,
-  /** Its replicas move to other nodes; it stays listed, as groups may have begun there. */
+  /**
+   * Moves the node's replicas to other nodes. The node stays listed, because it may be an initial
+   * member of a group.
+   */
   leaving: z.boolean().optional(),
 });
 
-/** An instance of the service that knows who has which places of which tables. */
+/** An instance of the metadata service, which maps each table's key hash ranges to groups. */
 const metadata = z.strictObject({
   id,
-  /** Nodes and endpoints. */
+  /** The listen address for nodes and endpoints. */
   address,
-  /** Health, metrics and status over HTTP. */
+  /** The listen address for health, metrics and status over HTTP. */
   http: address,
 });
 
 const member = z.strictObject({
-  /** A replica that lost its disk comes back under a new id. */
+  /** A replica that lost its disk rejoins under a new ID. */
   replica: id,
   node: id,
-  /** A log replica keeps the log, and neither leads nor serves. */
+  /** A log replica stores only the log. It never leads or serves requests. */
   role: z.enum(['storage', 'log']),
 });
 
@@ -49,17 +55,17 @@ const group = z.strictObject({
   members: z.array(member).min(1).max(7),
 });
 
-/** Where the logs are archived: credentials come from the environment, never from here. */
+/** Where logs are archived. Credentials always come from the environment, not from the config. */
 const archive = z.discriminatedUnion('kind', [
   z.strictObject({
     kind: z.literal('directory'),
-    /** One for all nodes; relative to the config file. */
+    /** A directory shared by all nodes, relative to the config file. */
     path: z.string().min(1),
   }),
   z.strictObject({
     kind: z.literal('s3'),
     bucket: z.string().min(3),
-    /** Before the names of all objects. */
+    /** Prepended to every object name. */
     prefix: z.string().max(512).default(''),
     endpoint: z.string().url().optional(),
     region: z.string().min(1).optional(),
@@ -67,7 +73,9 @@ const archive = z.discriminatedUnion('kind', [
   }),
 ]);
 
-/** Where the changes of tables with a destination go: credentials come from the environment. */
+/**
+ * The Kinesis service for tables with a Kinesis destination. Credentials come from the environment.
+ */
 const kinesis = z
   .strictObject({ endpoint: z.string().url().optional(), region: z.string().min(1).optional() })
   .refine(
@@ -81,35 +89,37 @@ export const regionSchema = z
     /** The control plane's HTTP address. */
     control: address,
     nodes: z.array(node).min(1),
-    /** Without any, endpoints learn from the nodes alone. */
+    /** Without a metadata service, endpoints learn routes only from the nodes. */
     metadata: z.array(metadata).optional(),
     groups: z.array(group),
     leaseMs: z.number().int().min(100).default(2_000),
-    /** By how much two clocks may drift apart during one lease. */
+    /** The maximum drift between two clocks during one lease. */
     driftMs: z.number().int().min(0).default(100),
-    /** Nothing is kept: for trials. */
+    /** Persists nothing. For experiments only. */
     inMemory: z.boolean().default(false),
-    /** Without one nothing is ever truncated, unless nothing is kept anyway. */
+    /** Without an archive, logs are never truncated, unless `inMemory` is set. */
     archive: archive.optional(),
-    /** So many days back the region can be restored from its archive; 35 unless given. */
+    /** For how many past days the region can be restored from its archive. Default: 35. */
     backupDays: z.number().min(1).max(36_500).optional(),
-    /** Without one no table can have a Kinesis destination. */
+    /** Required for tables to have a Kinesis destination. */
     kinesis: kinesis.optional(),
-    /** A table's group that has more splits; 10 GB unless given. */
+    /** A table's group is split when it exceeds this size. Default: 10 GB. */
     splitBytes: z.number().int().min(1_000).optional(),
-    /** Replicas move off a node whose groups take more write units a second; 5,000 unless given. */
+    /**
+     * Replicas are moved off a node that exceeds this many write units per second. Default: 5,000.
+     */
     nodeWrites: z.number().positive().optional(),
     /** The zones that must have a canary: an alarm is raised for each that has none. */
     canaries: z.array(id).optional(),
-    /** Within so many hours every group is scrubbed once; 24 unless given. */
+    /** Every group is scrubbed once within this many hours. Default: 24. */
     scrubHours: z
       .number()
       .positive()
       .max(24 * 30)
       .optional(),
     /**
-     * With either no process starts without its keys. `offered`: those without are spoken to as well,
-     * while a region gets its keys.
+     * With either value, a process does not start without its key file. `offered` also accepts
+     * peers without certificates, so that a running region can migrate to mTLS.
      */
     keys: z.enum(['required', 'offered']).optional(),
   })
@@ -130,7 +140,7 @@ export class BadConfig extends Error {
   override readonly name = 'BadConfig';
 }
 
-/** Each issue, and where in the file it is. */
+/** Formats each issue with its path in the config file. */
 function shown({ issues }: z.ZodError): string {
   return issues
     .map(({ message, path }) => `${message}${path.length > 0 ? ` at ${path.join('.')}` : ''}`)
@@ -153,6 +163,6 @@ export async function readRegion(path: string): Promise<RegionConfig> {
   if (!parsed.success) throw new BadConfig(`${path}: ${shown(parsed.error)}`);
   const { archive: to } = parsed.data;
   if (to?.kind !== 'directory') return parsed.data;
-  // Whoever is sent this config has it of another folder.
+  // Make the path absolute, because processes that are sent this config run in other directories.
   return { ...parsed.data, archive: { ...to, path: resolve(dirname(path), to.path) } };
 }

@@ -1,14 +1,16 @@
 /**
- * What in a config that has the right form can be no region: names given twice, members that have no
- * place. What must hold: every config that passes can be started.
+ * Validates a region config beyond its schema, for example by finding duplicate names and members
+ * on unknown nodes.
+ *
+ * Invariant: Every config that passes can be started.
  */
 import type { Address } from '../../world/wire.ts';
 import type { GroupConfig, RegionConfig } from './regionConfig.ts';
 
-/** Of one config so many are told. */
+/** The maximum number of errors reported for one config. */
 const toldMax = 10;
 
-/** Each address at which a process of a region listens, and whose it is. */
+/** Lists every listen address in the region. `whose` names the process that listens on it. */
 export const doorsOf = ({
   control,
   nodes,
@@ -54,7 +56,7 @@ function groupFaults(
   return wrong.map((fault) => `group ${number} has ${fault}`);
 }
 
-/** In words, for whoever wrote the config. */
+/** Returns the config's errors as messages for its author. */
 export function regionFaults(
   region: Pick<RegionConfig, 'control' | 'nodes' | 'metadata' | 'groups' | 'canaries'>,
 ): string[] {
@@ -77,7 +79,7 @@ export function regionFaults(
     ),
   ];
   const numbers = groups.map(({ number }) => number).sort((a, b) => a - b);
-  // A client finds the group of a key by the number of groups alone.
+  // Clients compute a key's group number from the number of groups alone.
   if (numbers.some((number, i) => number !== i + 1)) {
     wrong.push(`groups must be numbered from 1 to ${numbers.length}, each number once`);
   }

@@ -1,7 +1,8 @@
 /**
- * The keys of a region's processes, in a folder beside its config. What must hold: a region whose
- * processes can be reached from other machines does not begin without keys; one that began before there
- * were any goes on, and says what is missing.
+ * Loads the mTLS key files of a region's processes from a directory beside its config.
+ *
+ * Invariants: A new region that other machines can reach does not start without keys. An existing
+ * region without keys still starts, but logs a warning.
  */
 import { existsSync, readdirSync } from 'node:fs';
 import { isIP } from 'node:net';
@@ -13,10 +14,10 @@ import { BadConfig } from './regionConfig.ts';
 import type { RegionConfig } from './regionConfig.ts';
 import { doorsOf } from './regionFaults.ts';
 
-/** No node's folder has a point in its name. */
+/** The name contains a dot, so it cannot collide with a node's data directory. */
 export const keysFolder = (config: string): string => `${config.replace(/\.json$/, '')}.keys`;
 
-/** Keep it off the machines of the region: who has it can be any of them. */
+/** Keep this file off the region's machines: its holder can impersonate any of them. */
 export const authorityFile = 'authority.pem';
 
 export const keyFile = (role: KeyRole, name: string): string =>
@@ -25,7 +26,7 @@ export const keyFile = (role: KeyRole, name: string): string =>
 export const isLoopback = (host: string): boolean =>
   host === 'localhost' || host === '::1' || (isIP(host) === 4 && host.startsWith('127.'));
 
-/** The addresses at which other machines reach the region. */
+/** The region's listen addresses that other machines can reach. */
 export const reachable = (region: RegionConfig): readonly string[] =>
   doorsOf(region).flatMap(({ address: { host, port } }) =>
     isLoopback(host) ? [] : [`${host}:${port}`],
@@ -37,13 +38,13 @@ interface KeysWanted {
   readonly config: string;
   readonly role: KeyRole;
   readonly name: string;
-  /** The region begins, and keeps its data. */
+  /** True if this is the first start of a region that persists its data. */
   readonly isNew?: boolean;
-  /** Also later, of what becomes of its keys. */
+  /** Receives warnings at startup, and later ones about the keys. */
   readonly warn?: (message: string) => void;
 }
 
-/** Undefined: the process speaks without keys, and so does its region. */
+/** Loads a process's keys. Returns undefined if the region does not use mTLS. */
 export function keysFor(o: KeysWanted): KeyRing | undefined {
   const { region, config, role, name } = o;
   const path = join(keysFolder(config), keyFile(role, name));
@@ -66,7 +67,7 @@ export function keysFor(o: KeysWanted): KeyRing | undefined {
   return undefined;
 }
 
-/** Keys that are offered keep nobody out: that is for a region that gets them while it serves. */
+/** Optional mTLS gives no protection. It is only for migrating a running region. */
 function tellOfOffer({ region, isNew = false, warn }: KeysWanted): void {
   const why =
     'mTLS is optional (`"keys": "offered"`): anyone who can connect ' +
@@ -77,7 +78,7 @@ function tellOfOffer({ region, isNew = false, warn }: KeysWanted): void {
   warn?.(`${why}. Once all processes and clients have certificates, ${change} and restart.`);
 }
 
-/** Refuses the file of another process: nobody would hear this one by it. */
+/** Rejects another process's key file, because peers would not accept this process with it. */
 function own(keys: KeyRing, path: string, { region: { region }, role, name }: KeysWanted): KeyRing {
   const { identity } = keys;
   if (sameIdentity(identity, { region, role, name })) return keys;
@@ -88,8 +89,8 @@ function own(keys: KeyRing, path: string, { region: { region }, role, name }: Ke
 }
 
 /**
- * Of whoever looks after a region, on any of its machines: what nodes answer to the control plane they
- * answer to each other.
+ * Loads keys for an operator's command on any of the region's machines. A node's key file will do,
+ * because nodes answer each other whatever they answer the control plane.
  */
 export function operatorKeys(region: RegionConfig, config: string): KeyRing | undefined {
   const folder = keysFolder(config);

@@ -1,7 +1,8 @@
 /**
- * Names of replicas. A replica has one for good: one that lost its disk comes back under another,
- * since it does not know any more what it promised. What must hold: a name tells its node, and is
- * never given twice.
+ * Replica names. A name is permanent, but a replica that lost its disk rejoins under a new one,
+ * because it has forgotten its promises.
+ *
+ * Invariants: A name identifies its node, and is never reused.
  */
 import { randomBytes } from '../../world/random.ts';
 import type { GroupConfig } from './regionConfig.ts';
@@ -14,14 +15,20 @@ export function newReplica(node: string): string {
 
 const told = (replica: string): string => replica.slice(0, Math.max(0, replica.lastIndexOf('-')));
 
-/** A replica of a group that is made while the region runs: a disk bears one of each at most. */
+/** Names a replica of a group created at run time. A disk creates at most one replica per group. */
 export const replicaOn = (node: string, disk: string): string => `${node}-${disk}`;
 
-/** No disk is called so: a member that cannot begin now is replaced as one that has failed. */
+/**
+ * A placeholder disk ID for a member that cannot start now. Such a member is replaced as if it had
+ * failed.
+ */
 export const noDisk = 'none';
 export const canBegin = (member: string): boolean => !member.endsWith(`-${noDisk}`);
 
-/** Such a group: the names of its members tell all of it. The first stands first for election. */
+/**
+ * Builds the config of a group created at run time from the names of its members. The first member
+ * campaigns first.
+ */
 export function placedGroup(number: number, members: readonly string[]): GroupConfig {
   return {
     number,
@@ -29,20 +36,20 @@ export function placedGroup(number: number, members: readonly string[]): GroupCo
   };
 }
 
-/** The node of a replica: the config tells it for those that the group began with. */
+/** Returns a replica's node: from the config for initial members, otherwise from the name. */
 export function nodeOf(group: GroupConfig | undefined, replica: string): string {
   const first = group?.members.find((member) => member.replica === replica);
   return first?.node ?? told(replica);
 }
 
 /**
- * `nodeOf` for each message of thousands of groups, which have few names: whoever looks into the
- * config of each finds none of it in the caches of the processor.
+ * Returns a faster `nodeOf`, for use on every message. Thousands of groups share a few replica
+ * names, so one small map avoids the CPU cache misses of reading each group's config.
  */
 export function nodesOf(groups: readonly GroupConfig[]): typeof nodeOf {
   const members = groups.flatMap((group) => group.members);
   const plain = new Map(members.map(({ replica }) => [replica, told(replica)]));
-  // A name that some group gives to another node is looked up.
+  // If any group assigns a name to a different node, that name needs the full lookup.
   for (const { replica, node } of members) if (told(replica) !== node) plain.delete(replica);
   return (group, replica) => plain.get(replica) ?? nodeOf(group, replica);
 }

@@ -1,7 +1,10 @@
 /**
- * What nodes tell each other of their configs when they meet, and what of it has to be the same. What
- * must hold: two nodes whose answers together could be wrong do not work together, and both say which
- * value differs, what it is on either, and what to do. Times need not be the same: see leaseTerms.ts.
+ * The config summary that nodes exchange in their handshake, and the checks that two summaries are
+ * compatible.
+ *
+ * Invariant: Two nodes refuse to cooperate if their configs differ in a way that could produce
+ * wrong results. Both report the setting, its two values and the remedy. Lease settings may differ:
+ * see src/services/region/leaseTerms.ts.
  */
 import { createHash } from 'node:crypto';
 import { z } from 'zod/v3';
@@ -14,34 +17,34 @@ const termsSchema = z.object({
   node: z.string(),
   region: z.string(),
   role: z.enum(['storage', 'log']),
-  /** Which of all regions of this name, see identity.ts; '': it was not told yet. */
+  /** Distinguishes regions with the same name; see src/storage/identity.ts. '' if not yet known. */
   history: z.string(),
   groups: z.number(),
-  /** A digest of the members that the groups began with. */
+  /** A digest of the groups' initial members. */
   members: z.string(),
   placement: z.string(),
   inMemory: z.boolean(),
   archives: z.boolean(),
   leaseMs: z.number(),
   driftMs: z.number(),
-  /** Its disk is full: it keeps no promise any more. */
+  /** The node's disk is full, so it cannot persist promises. */
   isFull: z.boolean().optional(),
-  /** Its disk has only the reserve left: see node/disk/diskSpace.ts. */
+  /** The node's disk has only its reserve left: see src/services/node/disk/diskSpace.ts. */
   isLow: z.boolean().optional(),
   /** See src/protocol/deployment.ts. */
   formats: z.object({ reads: z.number(), pinned: z.number(), inUse: z.number() }).optional(),
-  // What earlier programs tell in its place: see formats.ts.
+  // Older versions send these flags instead of `formats`: see src/services/region/formats.ts.
   readsSeveral: z.boolean().optional(),
   splits: z.boolean().optional(),
   transacts: z.boolean().optional(),
   streams: z.boolean().optional(),
-  /** The nodes that it was told of: it speaks to no others. */
+  /** The nodes in this node's config. It communicates with no others. */
   nodes: z.array(z.string()).readonly().optional(),
 });
 
 export type Terms = Readonly<z.infer<typeof termsSchema>>;
 
-/** What a node wrote as JSON; undefined: it is none. */
+/** Parses a node's handshake. Returns undefined if it is invalid. */
 export function readTerms(json: string): Terms | undefined {
   try {
     return termsSchema.parse(JSON.parse(json));
@@ -50,7 +53,7 @@ export function readTerms(json: string): Terms | undefined {
   }
 }
 
-/** The members that a group began with, as a text that is the same for the same members alone. */
+/** A canonical description of a group's initial members. */
 export function beginningOf({ members }: GroupConfig): string {
   const names = members.map(({ replica, node, role }) => `${replica} on ${node} (${role})`);
   return names.sort().join(', ');
@@ -58,13 +61,13 @@ export function beginningOf({ members }: GroupConfig): string {
 
 const digestLength = 12;
 
-/** The order of groups in the config means nothing: their numbers do. */
+/** Sorted by group number, because the order of groups in the config is irrelevant. */
 export function beginningsOf(groups: readonly GroupConfig[]): readonly string[] {
   return [...groups].sort((a, b) => a.number - b.number).map(beginningOf);
 }
 
 export function termsOf(region: RegionConfig, node: string, history: string): Terms {
-  // Those that were made while the region ran are in no config.
+  // Exclude groups created at run time, which are not in any config file.
   const groups = region.groups.filter(({ number }) => number <= placedAfter);
   const beginnings = beginningsOf(groups);
   const { leaseMs, driftMs, inMemory } = region;
@@ -93,7 +96,7 @@ const sameConfig = (node: string, peer: string): string =>
   `Give ${node} and ${peer} the region's original region.json, ` +
   'and restart the one whose file differed';
 
-/** What has to be the same, as it is called in `region.json`, and what to do where it is not. */
+/** The fields that must match, each with its name in messages and the remedy for a mismatch. */
 const agreed: readonly {
   readonly field: keyof Terms;
   readonly name: string;
@@ -113,7 +116,10 @@ const agreed: readonly {
   { field: 'inMemory', name: 'inMemory', next: sameConfig },
 ];
 
-/** Why a node is not heard by one that knows what is in use. `terms`: undefined where it is too old to have any. */
+/**
+ * Explains why `node` is too old for the format that `by` knows to be in use, or returns undefined.
+ * `terms` is undefined for a version that sends no handshake.
+ */
 export function outdated(node: string, terms: Terms | undefined, by: Terms): string | undefined {
   const [{ reads }, { inUse }] = [toldIn(terms), toldIn(by)];
   if (reads >= inUse) return undefined;
@@ -123,11 +129,11 @@ export function outdated(node: string, terms: Terms | undefined, by: Terms): str
   );
 }
 
-/** Why two nodes cannot work together; undefined: they can. */
+/** Explains why two nodes are incompatible, or returns undefined if they are compatible. */
 export function disagreement(own: Terms, theirs: Terms): string | undefined {
   for (const { field, name, next } of agreed) {
     const [here, there] = [own[field], theirs[field]];
-    // Who was not told yet learns it.
+    // A node that does not know the history ID yet learns it from its peer.
     if (here === there || (field === 'history' && (here === '' || there === ''))) continue;
     const { node } = own;
     const { node: peer } = theirs;
@@ -136,7 +142,10 @@ export function disagreement(own: Terms, theirs: Terms): string | undefined {
   return outdated(theirs.node, theirs, own) ?? outdated(own.node, own, theirs);
 }
 
-/** Why the control plane may change nothing at a node: it was given another config. */
+/**
+ * Explains how a node's config differs from the control plane's, or returns undefined. The control
+ * plane must not change such a node.
+ */
 export function misjudged(region: RegionConfig, theirs: Terms): string | undefined {
   const { node, role } = theirs;
   const own = termsOf(region, node, '');
