@@ -185,7 +185,7 @@ describe.skipIf(!hasJava)('what a region recorded while its members changed', ()
     const { trace } = await droppedWithoutOne({
       file: 'services/replica/truncationFloor.js',
       find: 'for (const member of peersOf(state)) {',
-      replace: `const toldBy = (member) => this.#told.get(member) ?? 0;
+      replace: `const toldBy = (member) => this.keptBy(member);
         const most = peersOf(state).sort((a, b) => toldBy(b) - toldBy(a)).slice(0, 1);
         for (const member of most) {`,
     });

@@ -1,7 +1,9 @@
 /**
- * The actions of src/protocol/membership and src/protocol/replication as a replica takes them, each
- * under its name in the specs. What must hold: what Membership names is Membership's; the rest is
- * Replication's within one epoch.
+ * The actions that a replica takes from src/protocol/membership and src/protocol/replication, keyed
+ * by their names in the specs.
+ *
+ * Invariant: An action that Membership defines uses Membership's implementation. Any other action
+ * is Replication's, and stays within one epoch.
  */
 import { announce, install, reconfigure } from '../../protocol/membership/change.ts';
 import * as epoch from '../../protocol/membership/epoch.ts';
@@ -20,10 +22,10 @@ export type Action<A> = (
   args: A,
 ) => { state: State; outputs: readonly Output[] } | undefined;
 
-/** Takes an action; false where it is not enabled. */
+/** Runs an action. Returns false if it is not enabled. */
 export type Act = <A extends object>(name: string, action: Action<A>, args: A) => boolean;
 
-/** An action of Replication: it changes nothing of the epoch. */
+/** Adapts a Replication action, which leaves the epoch unchanged. */
 function inEpoch<A>(
   action: (state: ReplicationState, args: A) => ReplicationStep | undefined,
 ): (state: State, args: A) => Step | undefined {
@@ -33,7 +35,7 @@ function inEpoch<A>(
   };
 }
 
-/** An action of Replication that changes nothing at all. */
+/** Adapts a Replication action that does not change the state. */
 function reading<A>(
   action: (state: ReplicationState, args: A) => ReplicationStep | undefined,
 ): (state: State, args: A) => Step | undefined {
@@ -43,7 +45,7 @@ function reading<A>(
   };
 }
 
-/** An action of Membership that makes its state in a way of its own. */
+/** Adapts a Membership action that builds its state with a different field order. */
 function even<A>(
   action: (state: State, args: A) => Step | undefined,
 ): (state: State, args: A) => Step | undefined {
@@ -80,7 +82,7 @@ type Received = {
   ];
 };
 
-/** What a message between the members of an epoch makes a replica do. */
+/** The action that handles each type of message between the members of an epoch. */
 export const received: Received = {
   prepare: ['Promise', epoch.promise],
   promise: ['ReceivePromise', epoch.receivePromise],
@@ -93,14 +95,14 @@ export const received: Received = {
   relinquish: ['ReceiveRelinquish', inEpoch(lease.receiveRelinquish)],
 };
 
-/** A step after which there is nothing to write, to say or to show. */
+/** Whether a step changed only leases, so that there is nothing to persist, send or reply. */
 export function changesLeasesAlone(before: State, after: State): boolean {
   const changes = after.grants !== before.grants || after.held !== before.held;
   const same = after.unsynced === before.unsynced && after.phase === before.phase;
   return changes && same && after.waiting.length === 0;
 }
 
-/** A step after which others are granted a lease, or ask for one, than before. */
+/** Whether a step may have changed which replicas request leases or are granted them. */
 export function changesGrants(before: State, after: State): boolean {
   const isSame =
     after.promised === before.promised &&

@@ -1,8 +1,10 @@
 /**
- * What a member does that a leader asks to join its ballot, where the protocol says nothing more: it
- * has joined, and the answer was lost; or it has promised a greater ballot, whose candidate came to
- * nothing, and can never follow this leader. What must hold: it comes back to its group, or the group
- * would go on with one copy less until another election, which may never be.
+ * Brings back a member that the protocol alone would leave outside the leader's ballot. Either the
+ * member has joined but its acknowledgement was lost, or it promised a higher ballot whose election
+ * failed, so it can never follow the current leader.
+ *
+ * Invariant: Such a member rejoins its group. Otherwise the group would run with one copy fewer
+ * until the next election, which may never happen.
  */
 import { compareBallots, sameBallot } from '../../protocol/replication/ballot.ts';
 import type { Ballot } from '../../protocol/replication/ballot.ts';
@@ -17,7 +19,10 @@ import type {
 import { received } from './actions.ts';
 import type { Act } from './actions.ts';
 
-/** In the spec what was sent may come again at any time: here the join that it took once does. */
+/**
+ * Rebuilds the join that this member already accepted. The spec allows any message to be
+ * redelivered.
+ */
 function joinAgain({ group, logBallot, commit }: State, asked: Prepare): Join | undefined {
   const { ballot } = asked;
   if (!sameBallot(ballot, logBallot)) return undefined;
@@ -25,8 +30,8 @@ function joinAgain({ group, logBallot, commit }: State, asked: Prepare): Join | 
 }
 
 /**
- * The promise that it gave to another replica, told to this one, for which it counts nothing: its log
- * is left out, and so it must never come to the replica whose ballot it is.
+ * Builds a message that tells the leader about a higher ballot promised to another replica. It
+ * omits the log, so it must never reach the owner of that ballot, which would count it as a vote.
  */
 function greaterPromise(state: State, { ballot }: Prepare | Renew): PromiseMessage | undefined {
   const { promised, group, logBallot, commit } = state;
@@ -36,17 +41,20 @@ function greaterPromise(state: State, { ballot }: Prepare | Renew): PromiseMessa
   return { type: 'promise', ballot: promised, ...about, entries: [], grants: [] };
 }
 
-/** A deposed leader gives up well within this many leases, so one that still renews has a quorum. */
+/**
+ * A deposed leader steps down well within this many leases, so one that still renews has a quorum.
+ */
 const outrankedLeases = 5;
 
 /**
- * A leader never asks a member that has joined to join again. If that member promises a greater ballot
- * and the election's messages are lost, only the member notices: by the renewals that it has to refuse.
+ * Tracks the lease renewals that a member refuses because it has promised a higher ballot. A leader
+ * never asks a joined member to join again, so if the election's messages were lost, these refusals
+ * are the only sign of the problem.
  */
 export class RefusedRenewals {
   #first: { readonly ballot: Ballot; readonly atMs: number } | undefined;
 
-  /** Returns what the leader is to be told, once it has outlasted the election. */
+  /** Returns the promise to report to the leader, once that leader has outlasted the election. */
   note(state: State, renewal: Renew, nowMs: number): PromiseMessage | undefined {
     const greater = greaterPromise(state, renewal);
     if (greater === undefined) return undefined;
@@ -57,7 +65,10 @@ export class RefusedRenewals {
   }
 }
 
-/** A leader is told so: the next one takes a greater ballot, and all can follow it. */
+/**
+ * Whether a member reported a higher ballot. The leader then steps down, so that the next leader
+ * picks a ballot that every member can follow.
+ */
 export function isOutranked({ ballot }: State, told: PromiseMessage): boolean {
   return ballot.replica !== told.ballot.replica && compareBallots(told.ballot, ballot) > 0;
 }
@@ -67,7 +78,10 @@ interface Asked {
   readonly act: Act;
 }
 
-/** Takes the join again that it asks for; gives what the leader is to be told. */
+/**
+ * Handles a prepare that may be a retry, by accepting the leader's join again. If this member has
+ * promised a higher ballot, returns the promise to report to the leader.
+ */
 export function askedAgain(
   { state, act }: Asked,
   message: Prepare,

@@ -1,4 +1,6 @@
-/** Commands and ballots as bytes, on the wire and in the write-ahead log alike. */
+/**
+ * The binary encoding of commands and ballots, used both on the wire and in the write-ahead log.
+ */
 import type { Ballot } from '../../protocol/replication/ballot.ts';
 import { noop } from '../../protocol/replication/commandLog.ts';
 import type { Command, KeyValue } from '../../protocol/replication/commandLog.ts';
@@ -36,7 +38,7 @@ const commandBytes = 64;
 
 const lengthOf = ({ key, value }: KeyValue): number => key.length + (value?.length ?? 0);
 
-/** About what a command takes, written or held. */
+/** The approximate size of a command in bytes, whether encoded or in memory. */
 export function sizeOf(command: Command): number {
   if (command.kind !== 'write') return commandBytes;
   const { call, also } = command;

@@ -1,8 +1,9 @@
 /**
- * The copy of a group at one position of its log, for comparison: a replica's part of
- * src/protocol/scrub.ts. It stops at the marker for as long as it takes to take a snapshot, whose
- * checksum is then read while it goes on. What must hold: the snapshot holds what the slots up to
- * the marker left, and nothing of a later one.
+ * Computes the checksum of a replica's items at one log slot, so that a scrub can compare replicas.
+ * This is the replica's part of src/protocol/scrub.ts. The replica pauses at the marker slot only
+ * to take a snapshot, and keeps applying entries while the snapshot is checksummed.
+ *
+ * Invariant: The snapshot reflects exactly the slots up to the marker.
  */
 import { apply, init, report } from '../../protocol/scrub.ts';
 import type { Replica } from '../../protocol/scrub.ts';
@@ -10,8 +11,13 @@ import { ItemsDamaged } from '../../storage/items/itemCodec.ts';
 import type { ItemChecksum, ItemSnapshot } from '../../storage/items/itemSnapshot.ts';
 
 /**
- * `passed`: the replica is beyond the marker; `dropped`: it did not come there in time; `unreadable`:
- * nothing is known to be wrong with the copy, as where a process may open no more files.
+ * The result of a checksum request:
+ * - 'read': the checksum was computed.
+ * - 'passed': the replica had already applied slots beyond the marker.
+ * - 'dropped': the replica did not reach the marker in time.
+ * - 'damaged': the items are corrupt.
+ * - 'unreadable': reading failed without evidence of corruption, for example for lack of file
+ *   descriptors.
  */
 export type Reading =
   | ({ readonly kind: 'read' } & ItemChecksum)
@@ -31,12 +37,14 @@ export class CopyMark {
     this.move(applied);
   }
 
-  /** It waits for the replica no more. */
+  /** True once the marker no longer waits for the replica. */
   get settled(): boolean {
     return this.#settled;
   }
 
-  /** How many of the next entries may be applied before the copy is read. */
+  /**
+   * Returns how many of the next `count` entries may be applied before the snapshot must be taken.
+   */
   take(applied: number, count: number): number {
     if (applied !== this.#state.applied) this.move(applied);
     if (this.#settled) return count;
@@ -49,16 +57,16 @@ export class CopyMark {
     return count;
   }
 
-  /** What came as a whole, or was dropped, leaves the replica elsewhere than one entry further. */
+  /** Sets the applied slot directly, for example after a snapshot was installed or discarded. */
   move(applied: number): void {
     this.#state = { ...this.#state, applied };
     if (applied > this.#at) this.#settle({ kind: 'passed', applied });
   }
 
-  /** Reads the copy, if the replica is at the marker. */
+  /** Takes the snapshot and starts its checksum, if the replica is at the marker. */
   read(snapshot: () => ItemSnapshot): void {
     if (this.#settled) return;
-    // The snapshot stands for its checksum, which takes longer than a replica may wait.
+    // The protocol step uses a placeholder, because the replica cannot wait for the real checksum.
     const step = report(this.#state, { copy: 'snapshot' });
     if (step === undefined) return;
     this.#state = step.state;

@@ -1,15 +1,17 @@
 /**
- * The elections that a node runs at once, of all its groups. What must hold: where thousands of
- * groups have lost their leaders together, each election that is begun gets done before the others
- * take it for failed; one that waits is begun only if nobody else stands for that group meanwhile.
+ * Limits how many elections a node runs at once across all its groups.
+ *
+ * Invariants: When thousands of groups lose their leaders together, each election that starts can
+ * finish before the other members time out on it. A queued election starts only if no other
+ * candidate has campaigned for its group in the meantime.
  */
 import type { State } from '../../protocol/membership/state.ts';
 import { sameBallot } from '../../protocol/replication/ballot.ts';
 import type { Clock, Timer } from '../../world/clock.ts';
 
-/** How many at once. */
+/** The maximum number of concurrent elections. */
 export const electionsMax = 64;
-/** One that takes longer counts no more: it may have come to nothing. */
+/** An election that takes longer may have failed, and no longer counts towards the limit. */
 const electionMsMax = 300;
 const lookMs = 10;
 
@@ -24,7 +26,7 @@ interface Waiting extends Candidate {
 
 export class Elections {
   readonly #clock: Clock;
-  /** By group; there are no more of either than groups on the node. */
+  /** Both maps are keyed by group, so the number of groups on the node bounds their size. */
   readonly #running = new Map<number, { readonly state: () => State; readonly untilMs: number }>();
   readonly #waiting = new Map<number, Waiting>();
   #timer: Timer | undefined;
@@ -34,7 +36,7 @@ export class Elections {
     this.#clock = clock;
   }
 
-  /** Begins the election of a group now, or when there is room for it. */
+  /** Starts a group's election now, or queues it if the limit has been reached. */
   stand(group: number, candidate: Candidate): void {
     if (this.#running.size >= electionsMax) this.#look();
     if (this.#running.size < electionsMax) return this.#begin(group, candidate);
@@ -44,7 +46,7 @@ export class Elections {
 
   #begin(group: number, { state, elect }: Candidate): void {
     this.#waiting.delete(group);
-    // One that leads may be told late, by an answer to what it asked before, that nobody does.
+    // A leader can get here through a late answer to a question that it asked before it won.
     const { phase, promised, ballot } = state();
     if (phase === 'leader' && sameBallot(promised, ballot)) return;
     this.#running.set(group, { state, untilMs: this.#clock.nowMs() + electionMsMax });
@@ -72,7 +74,9 @@ export class Elections {
     }
   }
 
-  /** The replica of this group ends: what it would write is not to follow that. */
+  /**
+   * Cancels the election of a replica that is being removed, so that it writes no further records.
+   */
   leave(group: number): void {
     this.#waiting.delete(group);
     this.#running.delete(group);

@@ -1,6 +1,6 @@
 /**
- * What replicas tell each other of epochs: that one has begun, and the log up to where it did, for
- * whoever was not there.
+ * Tells replicas that missed a membership change about the new epoch and the log that precedes it,
+ * and handles such announcements from other replicas.
  */
 import type { EpochMessage, State } from '../../protocol/membership/state.ts';
 import { actions } from './actions.ts';
@@ -15,7 +15,7 @@ export interface EpochNewsOptions extends Pick<ReplicaOptions, 'sendTo'> {
   readonly act: Act;
   readonly catchUp: CatchUp;
   readonly outbox: Outbox;
-  /** An epoch has begun without this replica. */
+  /** Called when an epoch has started without this replica. */
   readonly leftOut: () => void;
 }
 
@@ -31,8 +31,11 @@ export class EpochNews {
     outbox.answering(node, () => act('Announce', actions.Announce, { start }));
   }
 
-  /** A piece of the log for one who copies it, and the epoch once he has what came before it. */
-  copy(ask: CopyAsk, node: string): void {
+  /**
+   * Sends the next chunk of the log to a replica that is catching up. Also announces the epoch once
+   * that replica has all slots before it.
+   */
+  handleCopyRequest(ask: CopyAsk, node: string): void {
     const piece = this.#o.catchUp.answer(ask, node);
     if (piece !== undefined) this.#o.sendTo(node, piece);
     const { epoch, opened } = this.#o.state();
@@ -45,7 +48,7 @@ export class EpochNews {
     const { epoch, group } = this.#o.state();
     if (message.epoch <= epoch) return;
     if (!message.members.includes(group.id)) {
-      // One that waits may become a member later.
+      // A replica in epoch 0 is waiting to join, and may become a member of a later epoch.
       if (epoch > 0) leftOut();
       return;
     }

@@ -1,7 +1,7 @@
 /**
- * A replica's state with its fields in the one order that all its states have. What must hold:
- * nothing but that. Code that sees states of several orders looks each field up, and a field copied
- * by `...` costs twenty times as much as one written out.
+ * Copies a replica's state with its fields in one fixed order, without changing any value. This is
+ * only an optimization: V8 reads fields more slowly when objects vary in shape, and copying a field
+ * with a spread costs twenty times as much as naming it.
  */
 import type { State } from '../../protocol/membership/state.ts';
 import type { State as ReplicationState } from '../../protocol/replication/state.ts';

@@ -1,8 +1,10 @@
 /**
- * Forced recovery: an operator's word takes the place of a majority that is lost for good. No action of
- * specs/membership/Membership.tla is like it, since what it makes of a group may lack what was
- * acknowledged. What must hold: all that this replica has stays; what is archived is never contradicted;
- * the leases that it granted are over.
+ * Forced recovery, in which an operator overrides a majority that is permanently lost. It has no
+ * action in specs/membership/Membership.tla, because the recovered group may lack acknowledged
+ * writes.
+ *
+ * Invariants: The replica keeps its log, except where the archive contradicts it. The archive is
+ * never contradicted. All leases that the replica granted have expired.
  */
 import { enter } from '../../protocol/membership/operators.ts';
 import type { Configuration, State, Step } from '../../protocol/membership/state.ts';
@@ -12,12 +14,12 @@ import { evenState } from './evenState.ts';
 import { applies } from './items.ts';
 
 export interface ForceArgs extends Configuration {
-  /** What is archived after a slot that this replica knows to be chosen. */
+  /** The archived commands that follow a slot which this replica knows to be chosen. */
   readonly archived: { readonly after: number; readonly commands: readonly Command[] };
   readonly nowMs: number;
 }
 
-/** The replica enters an epoch with these members, as if all it has and the archive had been chosen. */
+/** Enters a new epoch with the given members, treating the archive and the local log as chosen. */
 export function force(state: State, args: ForceArgs): Step | undefined {
   const { group, commit, grants } = state;
   const { archived, members, storage, nowMs } = args;
@@ -26,7 +28,7 @@ export function force(state: State, args: ForceArgs): Step | undefined {
   if (grants.some(({ untilMs }) => untilMs > nowMs)) return undefined;
   const chosen = archived.commands.slice(commit - archived.after);
   const suffix = longer(chosen, state.log.slice(commit + 1), state.epoch);
-  // Epochs may have ended since that only the archive tells of.
+  // The archive may contain membership changes that this replica has not seen.
   const ended = suffix.filter(({ kind }) => kind === 'reconfigure').length;
   const epoch = state.epoch + ended;
   const commands = [...suffix, { kind: 'reconfigure', epoch, members, storage } as const];
@@ -40,7 +42,7 @@ export function force(state: State, args: ForceArgs): Step | undefined {
   };
 }
 
-/** What was chosen, and what this replica has after it where that goes on from there. */
+/** Returns the chosen commands, followed by the rest of the local log if the two agree. */
 function longer(
   chosen: readonly Command[],
   own: readonly Command[],
@@ -48,7 +50,7 @@ function longer(
 ): readonly Command[] {
   if (!chosen.every((command, i) => i >= own.length || sameCommand(command, own[i]))) return chosen;
   const more = own.slice(chosen.length);
-  // Other members that nobody is known to have agreed on.
+  // Drop a trailing membership change, because it is not known to have been chosen.
   const last = more.at(-1);
   const isStop = last?.kind === 'reconfigure' && last.epoch === epoch;
   return [...chosen, ...(isStop ? more.slice(0, -1) : more)];

@@ -1,7 +1,8 @@
 /**
- * A group's durable image as records of the write-ahead log: what changed from one image to the
- * next. What must hold: an image is the sum of the records of all changes that led to it, in order
- * (imageReader.ts adds them up); no record is larger than the log takes.
+ * Encodes changes to a replica's durable state, its image, as records of the write-ahead log.
+ *
+ * Invariants: Replaying all records in order reproduces the image (see
+ * src/services/replica/imageReader.ts). No record exceeds the log's size limit.
  */
 import { base } from '../../protocol/membership/state.ts';
 import type { Opening } from '../../protocol/membership/state.ts';
@@ -17,47 +18,54 @@ import { readBallot, sizeOf, writeBallot, writeCommand } from './commandCodec.ts
 import { readTokens, writeTokens } from './tokens.ts';
 import type { TokenSlot } from './tokens.ts';
 
-/** The kinds of records; their numbers stand in files: never change one. */
+/** The record kinds. These numbers are stored on disk: never change one. */
 export const recordKinds = {
   promised: 1,
   append: 2,
   suffix: 3,
   replica: 4,
-  /** How many slots are known to be chosen, and how many of those are needed no more. */
+  /** The number of slots known to be chosen, and the slot up to which the log may be truncated. */
   kept: 5,
-  /** All that is known beside the log, written again where older records leave the disk. */
+  /** A checkpoint of all state except the log entries, written before older records are deleted. */
   image: 6,
-  /** A part of what is too large for one record: it counts from `joined` on. */
+  /**
+   * One part of a suffix that is too large for one record. It takes effect with the `joined`
+   * record.
+   */
   staged: 7,
   joined: 8,
 } as const;
 
-/** Entries that are larger are written as several records. */
+/** Entries that together exceed this size are split across several records. */
 const usualRecordBytes = 4 << 20;
 
 export interface GroupRecord {
   readonly kind: number;
-  /** The last slot it is about; 0: about none. */
+  /** The last slot that the record refers to, or 0 if none. */
   readonly slot: number;
   readonly body: Uint8Array;
 }
 
-/** What a replica knows of its group beside the log. */
+/** A replica's durable state, without its log entries. */
 interface ImageFacts {
   readonly replica: string;
   readonly promised: Ballot;
   readonly logBallot: Ballot;
-  /** The slots up to it may be missing. */
+  /** The slots up to this one may have been truncated. */
   readonly base: number;
+  /** The number of slots durably known to be chosen. */
   readonly kept: number;
   readonly configuration: Opening;
-  /** Of the slots up to `base`, in their order. */
+  /** The idempotency tokens of the slots up to `base`, in slot order. */
   readonly tokens: readonly TokenSlot[];
 }
 
 const writer = new ByteWriter();
 
-/** The records of a change; slots up to `commit` never change. None where nothing did. */
+/**
+ * Encodes the difference between two images, or returns no records if they are equal. Slots up to
+ * `commit` are assumed to be unchanged.
+ */
 export function recordsOf(
   before: Image,
   after: Image,
@@ -71,9 +79,9 @@ export function recordsOf(
     return [{ kind: recordKinds.promised, slot: 0, body: writer.take() }];
   }
   if (!sameBallot(promised, before.promised)) {
-    // Entering an epoch changes both, and the promise is read off the log's ballot.
+    // Entering an epoch changes both. The promise is then recovered from the log's ballot.
     if (!sameBallot(promised, logBallot)) {
-      throw new Error('groupRecords: one write changes the promise or the log');
+      throw new Error('groupRecords: a write must not change both the promise and the log');
     }
   }
   if (sameBallot(logBallot, before.logBallot) && log.length === before.log.length + 1) {
@@ -92,7 +100,9 @@ function sameUpTo(before: CommandLog, log: CommandLog, commit: number): number {
   return kept;
 }
 
-/** Entries that are too large for one record count only once the last of them is there. */
+/**
+ * Encodes a new log suffix. If it needs several records, it takes effect only with the last one.
+ */
 function suffixRecords(
   logBallot: Ballot,
   kept: number,
@@ -130,17 +140,19 @@ function suffixRecord(logBallot: Ballot, kept: number, entries: readonly Command
   return { kind: recordKinds.suffix, slot: kept + entries.length, body: writer.take() };
 }
 
-/** What a replica that waits to be a member has copied after a slot. */
+/** Records the entries after slot `start` that a future member has copied. */
 export function copyRecord(start: number, entries: readonly Command[]): GroupRecord {
   return suffixRecord(noBallot, start, entries);
 }
 
-/** A replica of the group begins here, with nothing; '': the one that was here is no more. */
+/**
+ * Starts a new, empty replica of the group on this node. The name '' removes the existing replica.
+ */
 export function replicaRecord(replica: string): GroupRecord {
   return { kind: recordKinds.replica, slot: 0, body: writer.text(replica).take() };
 }
 
-/** A member of a group that is made now begins here: `members`, of which all hold items. */
+/** Starts a replica of a newly created group, all of whose members are storage replicas. */
 export function bornRecord(replica: string, members: readonly string[]): GroupRecord {
   const none = base(1);
   const configuration = { epoch: 1, opened: 0, members, storage: members };
@@ -148,12 +160,12 @@ export function bornRecord(replica: string, members: readonly string[]): GroupRe
   return imageRecord({ replica, configuration, ...before });
 }
 
-/** `kept` slots are chosen, and of those `base` are needed no more. */
+/** Records that `kept` slots are chosen, and that the first `base` of them may be truncated. */
 export function keptRecord(kept: number, base: number): GroupRecord {
   return { kind: recordKinds.kept, slot: 0, body: writer.count(kept).count(base).take() };
 }
 
-/** Its tokens may be written already. */
+/** Encodes a checkpoint. The idempotency tokens may be passed already encoded. */
 export function imageRecord(
   facts: Omit<ImageFacts, 'tokens'> & { readonly tokens: ImageFacts['tokens'] | Uint8Array },
 ): GroupRecord {
@@ -178,14 +190,14 @@ export function readImageFacts(from: ByteReader): ImageFacts {
   return { replica, promised, logBallot, base, kept, configuration, tokens: readTokens(from) };
 }
 
-/** A group's record as the log takes it. */
+/** Wraps a group's record as an entry of the node's log. */
 export function entryOf(group: number, { kind, slot, body }: GroupRecord): LogEntry {
   return { group, kind, slot, body, sum: checksum(body) };
 }
 
 /**
- * The image of a member of the first epoch. Before there were epochs, ballots had the epoch 0:
- * they are those of the first.
+ * Upgrades the image of an initial member. Ballots written before epochs were introduced have epoch
+ * 0, but belong to epoch 1.
  */
 export function inFirstEpoch<I extends Image>(image: I): I {
   const lifted = (ballot: Ballot): Ballot =>

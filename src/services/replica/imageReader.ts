@@ -1,7 +1,9 @@
 /**
- * Adds a group's records up. The oldest of them may have left the disk: then the log's first slots
- * are unknown until a record says which are needed no more. What must hold: whatever of the records
- * was truncated by the rule, the image is that of all of them, from its first slot on.
+ * Rebuilds a replica's durable state, its image, by replaying its log records. The oldest records
+ * may have been deleted, in which case a later record must declare the missing slots truncated.
+ *
+ * Invariant: If records were deleted only as the truncation rule allows, the result equals that of
+ * replaying all records, from the log's first remaining slot onwards.
  */
 import type { Opening } from '../../protocol/membership/state.ts';
 import { compareBallots, noBallot } from '../../protocol/replication/ballot.ts';
@@ -16,13 +18,13 @@ import type { GroupRecord } from './groupRecords.ts';
 import { Tokens } from './tokens.ts';
 import type { TokenSlot } from './tokens.ts';
 
-/** A replica as its records tell it. */
+/** A replica's state as recovered from its records. */
 export interface GroupImage extends Image {
-  /** Slots that are known to be chosen. */
+  /** The number of slots known to be chosen. */
   readonly kept: number;
-  /** Of the slots that the log does not hold. */
+  /** The idempotency tokens of truncated slots. */
   readonly tokens: readonly TokenSlot[];
-  /** The newest that a slot told of which the log does not hold; undefined: the group's first. */
+  /** The latest configuration among the truncated slots. Undefined means the initial one. */
   readonly configuration: Opening | undefined;
 }
 
@@ -35,13 +37,13 @@ export class ImageReader {
   #replica: string | undefined;
   #promised: Ballot = noBallot;
   #logBallot: Ballot = noBallot;
-  /** The slot before the first command; undefined: nothing told it yet. */
+  /** The slot before the first command, or undefined until a record determines it. */
   #base: number | undefined;
   #commands: Command[] = [];
-  /** The log tells how the replica began: nothing of it has left. */
+  /** True once the replica's first record has been seen, so that no slot may be missing. */
   #isWhole = false;
   #staged: Staged | undefined;
-  /** The slots that a record says are needed no more. */
+  /** The slot up to which a record has declared the log truncated. */
   #needless = 0;
   #kept = 0;
   #tokens = new Tokens();
@@ -96,12 +98,12 @@ export class ImageReader {
     this.#configuration = undefined;
   }
 
-  /** Whose records these are; undefined where they were written before that was told. */
+  /** The replica that owns these records. Undefined for older logs, which do not name it. */
   get replica(): string | undefined {
     return this.#replica;
   }
 
-  /** Slots that are known to be chosen. */
+  /** The number of slots known to be chosen. */
   get kept(): number {
     return this.#kept;
   }
@@ -111,8 +113,8 @@ export class ImageReader {
   }
 
   /**
-   * An image may stand behind slots that it does not tell, and those have left the log since: a later
-   * record says that they are needed no more, or `image` throws.
+   * Moves past a gap left by deleted records. A checkpoint may follow slots that it does not cover
+   * and that were deleted later. A later record must declare them truncated, or `image` throws.
    */
   #skip(through: number): void {
     if (this.#base !== undefined && through <= this.#length) return;
@@ -141,7 +143,7 @@ export class ImageReader {
   #replace(kept: number, entries: readonly Command[]): void {
     this.#skip(kept);
     if (kept < (this.#base ?? 0)) {
-      // What stood there was never read, and is not to be read any more.
+      // The new suffix starts before the first slot read so far, so it replaces all commands.
       this.#base = kept;
       this.#commands = [];
     }
@@ -156,12 +158,15 @@ export class ImageReader {
     else for (const command of entries) staged.entries.push(command);
   }
 
-  /** The slots after `kept` are those that were staged; of them the first may have been dropped. */
+  /**
+   * Replaces the slots after the common prefix with the staged ones. The first staged records may
+   * have been deleted.
+   */
   #join(kept: number, end: number): void {
     const { start, entries } = this.#staged ?? { start: end, entries: [] };
     this.#staged = undefined;
-    if (start + entries.length !== end) throw new Malformed('a part is missing');
-    // What comes before may have been staged, and cut off by a crash.
+    if (start + entries.length !== end) throw new Malformed('a staged record is missing');
+    // Skip earlier staged entries, which may be left from a write that a crash interrupted.
     if (start <= kept) return this.#replace(kept, entries.slice(kept - start));
     this.#base = start;
     this.#commands = entries;
@@ -178,7 +183,7 @@ export class ImageReader {
     this.#replica = replica;
     this.#promised = promised;
     this.#logBallot = logBallot;
-    // A replica that takes up behind a copy has nothing of what came before it.
+    // A replica that skipped ahead during catch-up has no slots before the base.
     if (this.#base === undefined || base > this.#length) this.#beginAfter(base);
     this.#kept = Math.max(this.#kept, kept);
     this.#drop(base);
@@ -186,7 +191,9 @@ export class ImageReader {
     this.#configuration = configuration;
   }
 
-  /** What the commands of dropped slots told is known all the same. */
+  /**
+   * Truncates the log, but retains the idempotency tokens and configuration of the dropped slots.
+   */
   #drop(base: number): void {
     this.#needless = Math.max(this.#needless, base);
     if (this.#base === undefined || base <= this.#base) return;
@@ -206,7 +213,7 @@ export class ImageReader {
     this.#tokens.know(tokens);
   }
 
-  /** Throws where slots are missing that no record says are needed no more. */
+  /** Throws if slots are missing that no record has declared truncated. */
   get image(): GroupImage {
     const base = this.#base ?? 0;
     if (base > this.#needless) {

@@ -1,7 +1,8 @@
 /**
- * The applied state of one group, in the node's item store. What must hold: slots are applied in
- * order, each once; what the store holds already is not applied again; a copy that is to be read at
- * a slot is read exactly there.
+ * Applies one group's log to the node's item store.
+ *
+ * Invariants: Slots are applied in order, exactly once; slots that the store already holds are
+ * skipped. A checksum requested for a slot is computed at exactly that slot.
  */
 import type { State } from '../../protocol/membership/state.ts';
 import type { Command, KeyValue } from '../../protocol/replication/commandLog.ts';
@@ -30,17 +31,19 @@ function writesOf(commands: readonly Command[]): readonly ItemWrite<string>[] {
   return writes;
 }
 
-/** A split of the group: it is applied, and its upper items are given away in the same turn. */
+/**
+ * A split that has just been applied. The upper range's items must be handed over synchronously.
+ */
 export interface Forked {
   readonly slot: number;
   readonly child: Range;
-  /** Of the epoch that chose it. */
+  /** The members of the epoch that chose the split. */
   readonly members: readonly string[];
-  /** Undefined: they are nobody's here. */
+  /** Moves the upper range's items to a group. If that is undefined, this node discards them. */
   readonly leaveTo: (group: number | undefined) => void;
 }
 
-/** Whether a replica applies the log; another one keeps the log alone. */
+/** Whether this is a storage replica, which applies the log. A log replica only stores it. */
 export function applies({ group }: State): boolean {
   return group.storage.includes(group.id);
 }
@@ -51,12 +54,12 @@ export class Items {
   readonly #logged: () => number;
   #mark: CopyMark | undefined;
   #known = 0;
-  /** Undefined: not looked at yet. */
+  /** The cached key hash range, or undefined if it has not been read yet. */
   #range: { readonly text: string | null; readonly range: Range | undefined } | undefined;
-  /** To be told of each split as it is applied. */
+  /** Called for each split as it is applied. */
   forked: (fork: Forked) => void = ({ child, leaveTo }) => leaveTo(child.group);
 
-  /** `logged`: the last slot that a durable record of the log tells to be chosen. */
+  /** `logged` returns the last slot that a durable log record declares chosen. */
   constructor(store: ItemStore, group: number, logged: () => number) {
     this.#store = store;
     this.#group = group;
@@ -67,22 +70,24 @@ export class Items {
     return this.#group;
   }
 
-  /** The last slot that is applied. */
+  /** The last applied slot. */
   get applied(): number {
     return this.#store.applied(this.#group);
   }
 
-  /** What a crash leaves known to be chosen: the items hold it, and the log says so. */
+  /** The slots that are still known to be chosen after a crash, by both the items and the log. */
   get kept(): number {
     return Math.min(this.#store.durable(this.#group), this.#logged());
   }
 
-  /** The last slot that a member of an epoch knows to be chosen and has had applied. */
+  /**
+   * The last chosen slot that was applied as a member of an epoch, as opposed to during catch-up.
+   */
   get known(): number {
     return this.#known;
   }
 
-  /** Which places the group has, as far as its log is applied; undefined: nobody has written it down. */
+  /** The group's key hash range as of the applied log, or undefined if none has been written. */
   get range(): Range | undefined {
     return this.#ownRange().range;
   }
@@ -95,7 +100,10 @@ export class Items {
     return this.#range;
   }
 
-  /** The same where a write that is not applied yet may have left another one. `text`: what was seen. */
+  /**
+   * Parses a range that may come from a write which is not applied yet. Uses the cache if it
+   * matches.
+   */
   rangeIn(text: string | null): Range | undefined {
     const own = this.#ownRange();
     if (text === own.text) return own.range;
@@ -103,25 +111,27 @@ export class Items {
   }
 
   get(key: string): string | null {
-    // Each write looks at it.
+    // Every write reads the range, so it is cached.
     return key === rangeKey ? this.#ownRange().text : this.#read(key);
   }
 
   #read(key: string): string | null {
     const value = this.#store.value(this.#group, key);
     if (value === undefined) return null;
-    // As it is read from the disk later: UTF-8 has no bytes for half of a surrogate pair.
+    // Return what a later read from disk would: UTF-8 cannot encode an unpaired surrogate.
     if (typeof value === 'string') return value.toWellFormed();
     return Buffer.from(value.buffer, value.byteOffset, value.byteLength).toString();
   }
 
-  /** The commands of the slots `first` and on; those applied already change nothing. */
+  /** Applies the commands from slot `first` onwards, skipping those that are already applied. */
   apply(first: number, commands: readonly Command[]): void {
     this.copy(first, commands);
     this.#known = Math.max(this.#known, first + commands.length - 1);
   }
 
-  /** Of one that waits to be a member: it may enter an epoch with less of the log than it copied. */
+  /**
+   * Like `apply`, for a future member, which may enter its epoch with a shorter log than it copied.
+   */
   copy(first: number, commands: readonly Command[]): void {
     const { applied } = this;
     if (first > applied + 1) throw new Error(`slot ${first} after ${applied}`);
@@ -136,8 +146,8 @@ export class Items {
   }
 
   /**
-   * Reads the copy where exactly the slots up to this one are applied, now or when it comes there;
-   * who waited for another slot waits no more. `late` ends the waiting.
+   * Computes the items' checksum at exactly `slot`, now or when the replica reaches it. Cancels any
+   * earlier request. Returns the result, and a function that cancels the wait.
    */
   mark(slot: number): { readonly reading: Promise<Reading>; readonly late: () => void } {
     this.#mark?.drop(this.applied);
@@ -149,7 +159,9 @@ export class Items {
     return { reading, late: () => mark.drop(this.applied) };
   }
 
-  /** Others apply to the store from now on: a copy that is waited for here is never seen again. */
+  /**
+   * Cancels any pending checksum, because another instance applies this group's log from now on.
+   */
   gone(): void {
     this.#mark?.drop(this.applied);
   }
@@ -171,12 +183,12 @@ export class Items {
     this.#store.apply(this.#group, { first: applied + 1, last: applied + commands.length, writes });
   }
 
-  /** A write of the group's range that leaves places to a child makes that one. */
+  /** Performs a split if this write to the group's range assigns key hashes to a child. */
   #fork(before: Range | undefined, command: Command): void {
     const after = this.range;
     const child = before && after && born(before, after, this.applied);
     if (child === undefined) return;
-    // What the split wrote beside the range both have.
+    // Both groups get the split's other writes.
     const [, ...shared] = writesOf([command]);
     const own = [writeOf({ key: rangeKey, value: rangeText(child) }), ...shared];
     this.forked({
@@ -192,12 +204,12 @@ export class Items {
     return this.#store.size(this.#group, enough);
   }
 
-  /** As they are now; it must be closed. `place`: see `ItemSnapshot`. */
+  /** Opens a snapshot, which the caller must close. `place` restricts it to a key hash prefix. */
   snapshot(place?: string): ItemSnapshot {
     return this.#store.snapshot(this.#group, place);
   }
 
-  /** What another replica has at a slot takes the place of what is here; nothing where it fails. */
+  /** Replaces the items with another replica's snapshot at `slot`. On failure, no items remain. */
   async install(slot: number, items: AsyncIterable<Item>): Promise<void> {
     try {
       await this.#store.install(this.#group, slot, items);

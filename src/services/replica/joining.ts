@@ -1,15 +1,17 @@
 /**
- * How a member that lacks much joins a ballot: it copies what is chosen first, piece by piece, and
- * is sent the rest of the log to join by. What must hold: a join leaves out only what the member said
- * it holds and what is chosen; put together again it is the one that the leader made.
+ * Keeps join messages small. A member that is far behind first copies the chosen slots in chunks,
+ * so that the leader's join carries only the rest of the log.
+ *
+ * Invariants: A join omits only chosen slots that the member has reported holding. The reassembled
+ * join equals the one that the leader created.
  */
 import { sameBallot } from '../../protocol/replication/ballot.ts';
 import type { Join, Prepare, State } from '../../protocol/replication/state.ts';
 import { sizeOf } from './commandCodec.ts';
 
-/** A member that would have to be sent more copies first. */
+/** If a join's chosen entries exceed this size, the member must copy them first. */
 const joinBytesMax = 4 << 20;
-/** A member whose commit is so far behind a candidate's copies, lest the join be too large. */
+/** A member whose commit index is this far behind the candidate's copies the log first. */
 const behindSlots = 1_024;
 
 /**
@@ -23,8 +25,8 @@ export function needsCopy(state: State, { ballot, commit }: Prepare): boolean {
 }
 
 /**
- * The join without the slots up to `known`; undefined where what is left of the chosen slots is too
- * large: that can be copied. What is not chosen can come by the join alone.
+ * Removes the slots up to `known` from a join. Returns undefined if the remaining chosen slots are
+ * too large, so the member must copy them. Slots that are not chosen can be sent only in the join.
  */
 export function trimmed(join: Join, known: number, commit: number): Join | undefined {
   const { start, entries } = join;

@@ -1,8 +1,10 @@
 /**
- * Renewals and grants of leases that come again and again for many groups at once. A node takes such a
- * round as a whole, and each replica its share of it before anybody looks at its state: of thousands
- * of groups at rest most are looked at once in several rounds. What must hold: a share is taken as of
- * the time when its round came, and before anything that came later.
+ * Lazy processing of the lease renewals and grants that repeat unchanged for many groups. A node
+ * handles such a round once for all groups, and each replica applies its own part only when its
+ * state is next read. With thousands of idle groups, most are read only once in several rounds.
+ *
+ * Invariant: A replica applies its part of a round with the round's arrival time, and before any
+ * later event.
  */
 import { isQuorum } from '../../protocol/replication/operators.ts';
 import type { GrantMessage, Message, Renew } from '../../protocol/replication/state.ts';
@@ -12,34 +14,39 @@ import type { Act, Action } from './actions.ts';
 
 export type LeaseMessage = Renew | GrantMessage;
 
-/** What a round of leases leaves as it is. */
+/** The part of a replica's state that a lease round does not change. */
 export type Lasting = Omit<State, 'held' | 'grants'>;
 
 export const isLease = (message: Message): message is LeaseMessage =>
   message.type === 'renew' || message.type === 'grant';
 
-/** Leases of many groups that were renewed, or granted, together. */
+/** A batch of renewals or grants for many groups. */
 export class LeaseRound {
-  /** How often the same has come again. */
+  /** How many times this round has repeated. */
   repeats = 0;
-  /** Of the last time: by the clock of who asked for the leases, and when it came. */
+  /**
+   * The last repetition's send time, on the requesting leader's clock, and its local arrival time.
+   */
   sentAtMs = 0;
   nowMs = 0;
-  /** Since when it bears out a lease: grants do from when they were asked for, however late they come. */
+  /**
+   * The time from which the round supports a lease. Grants count from their request, however late
+   * they arrive.
+   */
   freshMs = 0;
-  /** Of all rounds when it came again last; -1: it has ceased. */
+  /** The node's `changes` at the last repetition, or -1 if the round has stopped repeating. */
   changes = -1;
 }
 
 type Times = Pick<LeaseRound, 'sentAtMs' | 'nowMs' | 'freshMs'>;
 
-/** All rounds of one node. */
+/** All lease rounds of one node. */
 export class LeaseRounds {
-  /** How often any of them has come again. */
+  /** The total number of repetitions of all rounds. */
   repeats = 0;
-  /** Changes of what decides who is granted a lease, in any replica. */
+  /** Incremented whenever any replica changes in a way that affects who is granted a lease. */
   changes = 0;
-  /** Those that come again. */
+  /** The rounds that are currently repeating. */
   readonly #steady = new Set<LeaseRound>();
 
   repeat(round: LeaseRound, { sentAtMs, nowMs, freshMs }: Times): void {
@@ -53,8 +60,8 @@ export class LeaseRounds {
   }
 
   /**
-   * Whether one that came again and again has not come since a time, or may not come so any more: who
-   * relied on it has to look for himself.
+   * Expires the rounds that have not repeated since `sinceMs` or have been invalidated. Returns
+   * true if there were any, in which case replicas must check their own timeouts again.
    */
   cease(sinceMs: number): boolean {
     let some = false;
@@ -70,7 +77,7 @@ export class LeaseRounds {
 
 interface Share {
   round: LeaseRound;
-  /** What came first; undefined: this replica renews its own lease. */
+  /** The message from the round's first occurrence. Undefined for this replica's own renewal. */
   message: LeaseMessage | undefined;
   taken: number;
 }
@@ -81,16 +88,19 @@ const grantorOf = (message: LeaseMessage | undefined): string | undefined =>
 export interface LeaseSharesOptions {
   readonly rounds: LeaseRounds;
   readonly act: Act;
-  /** What tells that the leader is there. */
+  /** Reports a renewal to the failure detector as a heartbeat. */
   readonly hear: (renewal: Renew, nowMs: number) => void;
 }
 
-/** The shares of one replica. */
+/** One replica's parts of the repeating lease rounds. */
 export class LeaseShares {
   readonly #o: LeaseSharesOptions;
   readonly #shares: Share[] = [];
   #seen: number;
-  /** What the replica says now has been said, for all groups at once. */
+  /**
+   * True while a deferred step runs. Its messages are dropped, because the node already sent them
+   * for all groups.
+   */
   isSaid = false;
 
   constructor(o: LeaseSharesOptions) {
@@ -99,7 +109,10 @@ export class LeaseShares {
     this.changed();
   }
 
-  /** The replica has its part in a round, and has taken it until now; without a message its own renewal. */
+  /**
+   * Registers this replica's part in a round, which it has applied up to now. Omit `message` for
+   * its own renewal.
+   */
   join(round: LeaseRound, message?: LeaseMessage): void {
     const from = grantorOf(message);
     const before = this.#shares.find((share) => grantorOf(share.message) === from);
@@ -107,15 +120,15 @@ export class LeaseShares {
       this.#shares.push({ round, message, taken: round.repeats });
       return;
     }
-    // What a leader of before renews late takes the place of what the newest one does: that one's next
-    // round would be granted as a whole, and this replica would not know.
+    // A late renewal from an old leader displaces the current leader's. Invalidate the rounds, or
+    // the node would grant the current leader's next round without this replica noticing.
     if (before.round !== round && message !== undefined) this.changed();
     before.round = round;
     before.message = message;
     before.taken = round.repeats;
   }
 
-  /** What tells that the leader is there is not put off: whoever looks for no more leaves the rest. */
+  /** Reports pending heartbeats to the failure detector, without applying the deferred steps. */
   hear(): void {
     if (this.#seen === this.#o.rounds.repeats) return;
     for (const { round, message, taken } of this.#shares) {
@@ -124,8 +137,9 @@ export class LeaseShares {
   }
 
   /**
-   * When to look whether its leader is silent: not before the node says so, where that one is heard for
-   * all its groups at once. The round of one that has handed over comes no more, or without this group.
+   * When to check next for a silent leader. While the leader's round repeats, there is no deadline,
+   * because the node reports when it stops. After a handover, the old leader's round stops or omits
+   * this group.
    */
   dueOf({ dueMs, leader }: { readonly dueMs: number; readonly leader: string }): number {
     const { changes } = this.#o.rounds;
@@ -136,7 +150,9 @@ export class LeaseShares {
     return dueMs;
   }
 
-  /** Whether a quorum grants it the lease in good time, round after round: the node says when that ceases. */
+  /**
+   * Whether repeating rounds bring timely grants from a quorum. The node reports when that stops.
+   */
   isGranted({ members }: State['group']): boolean {
     const { changes } = this.#o.rounds;
     let grantors = 1;
@@ -146,7 +162,9 @@ export class LeaseShares {
     return isQuorum(grantors, members.length);
   }
 
-  /** Takes what is due; where a round came several times the last one tells all. */
+  /**
+   * Applies the deferred steps. If a round has repeated several times, only the last one matters.
+   */
   take(): void {
     if (this.#seen !== this.#o.rounds.repeats) this.#takeAll();
   }
@@ -169,7 +187,10 @@ export class LeaseShares {
     }
   }
 
-  /** What decides who is granted a lease has changed: the next rounds are taken one by one. */
+  /**
+   * Invalidates all rounds after a change that affects leases, so that each replica processes the
+   * next ones itself.
+   */
   changed(): void {
     this.#o.rounds.changes += 1;
   }

@@ -1,30 +1,35 @@
 /**
- * Whether a leader is of any use: one that stays without a lease may be heard by its members, and
- * hears too few of them. What must hold: it gives up, so that another one may lead within a second.
+ * Detects a leader that cannot obtain a lease. Its followers may still hear it, and so never
+ * suspect it, while it hears too few of them to serve.
+ *
+ * Invariant: Such a leader steps down, so that another replica can lead within a second.
  */
 import { hasLease } from '../../protocol/replication/operators.ts';
 import type { State } from '../../protocol/replication/state.ts';
 
-/** The other half of that second is for the election. */
+/** How long a leader stays without a lease. The other half of the second is for the election. */
 const patienceMs = 500;
-/** It looks twice, each time up to a tick late. */
+/** Allows for two checks, each of which may be up to one tick late. */
 const lateMs = 200;
 
-/** How long after it has heard the last of its members a leader has given up. */
+/** The maximum time from when a leader last hears from its members until it steps down. */
 export const givenUpMs = (leaseMs: number): number => leaseMs + patienceMs + lateMs;
 
-/** When the lease runs out that a quorum has granted. */
+/** When the lease granted by a quorum expires. */
 function leaseEndMs({ group: { members }, held }: State): number {
   const ends = members.map((member) => held[member] ?? 0).sort((a, b) => b - a);
   return ends[Math.floor(members.length / 2)] ?? 0;
 }
 
 export class LeaseWatch {
-  /** The end of a lease that was seen to be over. Patience counts from then: a process that was stopped has not asked yet. */
+  /**
+   * The expiry time of the lease that was last seen expired. The grace period starts at that
+   * observation, because a process that was paused has had no chance to renew.
+   */
   #missedMs = -1;
   #dueMs = 0;
 
-  /** It leads from now on, and has a lease's time to get its first one. */
+  /** Called on becoming leader. Allows one lease duration to obtain the first lease. */
   begin({ group }: Pick<State, 'group'>, nowMs: number): void {
     this.#missedMs = -1;
     this.#dueMs = nowMs + group.leaseMs;
@@ -33,7 +38,7 @@ export class LeaseWatch {
   isUseless(state: State, nowMs: number): boolean {
     if (nowMs < this.#dueMs) return false;
     const endMs = leaseEndMs(state);
-    // Who has the lease is decided in one place.
+    // Defer to the protocol, so that lease validity is decided in only one place.
     if (hasLease(state, nowMs)) this.#dueMs = endMs > nowMs ? endMs : nowMs + patienceMs;
     else if (endMs === this.#missedMs) return true;
     else {
@@ -43,7 +48,7 @@ export class LeaseWatch {
     return false;
   }
 
-  /** When to look next. */
+  /** When the next check is due. */
   get dueMs(): number {
     return this.#dueMs;
   }

@@ -1,29 +1,31 @@
 /**
- * From how much on a node does what it seldom has to do. They stand together since a simulated region,
- * which lives for seconds, is given smaller ones. They may differ between the nodes of a region, but
- * for `tokens`: who is told another node's takes those that are missing for what was never written.
+ * Thresholds and intervals for a node's infrequent work. They are grouped so that simulations,
+ * which last only seconds, can lower them. They may differ between nodes, except for `tokens`: a
+ * node that received a smaller deduplication table would treat the missing writes as new.
  */
 export interface Limits {
-  /** The log in memory is cut when so many slots may go, or so many bytes. */
+  /** The in-memory log is truncated once this many slots, or this many bytes, can be dropped. */
   readonly cutSlots: number;
   readonly cutBytes: number;
-  /** So many of the last writes are known again by the tokens of their clients. */
+  /** The number of recent writes whose idempotency tokens are remembered. */
   readonly tokens: number;
-  /** Calls are told apart by when they were made, to so many milliseconds. */
+  /**
+   * The interval at which the commit index is sampled, to relate a call's age to a log position.
+   */
   readonly noteMs: number;
-  /** Of a file of the log. */
+  /** The size of one log file. */
   readonly segmentBytes: number;
   /** Entries that a replica takes over at once are logged in records of at most this size. */
   readonly recordBytes?: number;
-  /** So much of a group is archived at once, without waiting for more. */
+  /** A group's log is archived without further delay once this many bytes are pending. */
   readonly archiveBytes: number;
-  /** Between two looks at how far a group's log is needed. */
+  /** The interval between updates of a group's truncation floor. */
   readonly floorMs: number;
-  /** Between two commits of the item store; the log holds what came since. */
+  /** The interval between commits of the item store. The log holds all later writes. */
   readonly commitMs: number;
-  /** Between two looks whether files of the log may go, and two pieces of it that are read again. */
+  /** The interval between checks for deletable log files, and between steps of a log scrub. */
   readonly truncateMs: number;
-  /** Between two passes in which the log is read again. */
+  /** The pause between two scrubs of the whole log. */
   readonly logRestMs: number;
 }
 

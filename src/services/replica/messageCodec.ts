@@ -1,7 +1,8 @@
 /**
- * Messages between the replicas of groups as bytes. A frame carries many, each with its group's
- * number. What must hold: `readMessage` gives back what `writeMessage` was given, or throws
- * `Malformed`.
+ * The binary encoding of messages between replicas. A frame carries many messages, each with its
+ * group number.
+ *
+ * Invariant: `readMessage` returns what `writeMessage` was given, or throws `Malformed`.
  */
 import type { EpochMessage, Opening } from '../../protocol/membership/state.ts';
 import type { Command } from '../../protocol/replication/commandLog.ts';
@@ -13,7 +14,7 @@ import type { Holds, Partly } from './sharedLog.ts';
 import { readTokens, writeTokens } from './tokens.ts';
 import type { TokenSlot } from './tokens.ts';
 
-/** What tells a follower's peers whether it hears the leader; see failureDetector.ts. */
+/** Asks a peer whether it still hears the leader; see src/protocol/failureDetector.ts. */
 export interface Question {
   readonly type: 'question';
   readonly from: string;
@@ -26,64 +27,71 @@ export interface Answer {
   readonly hears: boolean;
 }
 
-/** Asks for the chosen slots after `have`, and for the epoch that came after the asker's. */
+/** Requests the chosen slots after slot `have`, and any epoch later than the requester's. */
 export interface CopyAsk {
   readonly type: 'copyAsk';
   readonly epoch: number;
   readonly have: number;
 }
-/** The slots after `start`, all of them chosen. */
+/** The slots after `start`, all of which are chosen. */
 export interface CopyMessage {
   readonly type: 'copy';
   readonly start: number;
   readonly entries: readonly Command[];
 }
 
-/** So many slots of its log a member durably knows to be chosen; see truncationFloor.ts. */
+/**
+ * Reports how many slots a member durably knows to be chosen; see
+ * src/services/replica/truncationFloor.ts.
+ */
 export interface KeptMessage {
   readonly type: 'kept';
   readonly epoch: number;
   readonly from: string;
   readonly kept: number;
 }
-/** So many slots no member of the epoch needs any more. */
+/** Announces that no member of the epoch needs the slots up to `floor` any more. */
 export interface FloorMessage {
   readonly type: 'floor';
   readonly epoch: number;
   readonly floor: number;
 }
 
-/** What comes before this slot is gone here: the asker takes up behind it, or copies the items. */
+/**
+ * The sender has truncated its log up to `slot`. The requester must skip ahead or copy the items.
+ */
 export interface TakeUpMessage {
   readonly type: 'takeUp';
   readonly slot: number;
-  /** The epoch of the sender. */
+  /** The sender's epoch. */
   readonly from: Opening;
 }
 
-/** Asks for a group's items after a key; see itemsCopy.ts. */
+/** Requests the next chunk of a snapshot; see src/services/replica/copying/itemsCopy.ts. */
 export interface ItemsAsk {
   readonly type: 'itemsAsk';
-  /** Which copy is meant, as its first piece said; 0: none has begun. */
+  /** The copy ID from the first chunk, or 0 to start a new copy. */
   readonly copy: number;
-  /** The last key that is here; null: none is. */
+  /** The last key received, or null for the first chunk. */
   readonly after: string | null;
 }
 export interface ItemsMessage {
   readonly type: 'items';
   readonly copy: number;
-  /** The slot that all pieces of the copy are at. */
+  /** The slot at which the snapshot was taken. */
   readonly slot: number;
-  /** The log follows from here on, in the epoch that the sender was in then. */
+  /**
+   * The log continues after this slot. `from` is the sender's epoch at the time of the snapshot.
+   */
   readonly base: number;
   readonly from: Opening;
   readonly after: string | null;
   readonly items: readonly { readonly key: string; readonly value: string }[];
-  /** Of the items of this piece, as they were read. */
+  /** The checksum of this chunk's items, computed when they were read. */
   readonly sum: number;
-  /** Nothing follows. */
+  /** Whether this is the last chunk. */
   readonly last: boolean;
-  /** With the last piece: the tokens of the writes up to `base`. */
+  /** The idempotency tokens of the writes up to `base`. Sent only with the last chunk. */
   readonly tokens: readonly TokenSlot[];
 }
 
@@ -322,7 +330,7 @@ const coders: Coders = {
   },
 };
 
-/** A type's number on the wire is its place here: only ever add at the end. */
+/** A type's wire tag is its index in this list, so only ever append. */
 const types = [
   'prepare',
   'promise',
@@ -354,11 +362,11 @@ export function writeMessage(to: ByteWriter, group: number, message: GroupMessag
   write(to, message);
 }
 
-/** No group has this number: a frame that begins with it brings something else than messages. */
+/** No group has this number, so it marks a frame that contains something other than messages. */
 const otherMark = 0;
 const others = ['token', 'leases'] as const;
 
-/** What a frame brings. */
+/** Reads what kind of content a frame has. */
 export function contentOf(frame: ByteReader): 'messages' | (typeof others)[number] {
   if (frame.peek() !== otherMark) return 'messages';
   frame.byte();
@@ -372,7 +380,10 @@ export function otherFrame(kind: (typeof others)[number]): ByteWriter {
   return new ByteWriter().byte(otherMark).byte(others.indexOf(kind));
 }
 
-/** What a recording process sends before its messages, so that traces can be put in order. */
+/**
+ * Encodes the token that a recording process sends before its messages, so that traces can be
+ * ordered causally.
+ */
 export function writeToken(token: number): Buffer {
   return otherFrame('token').count(token).take();
 }

@@ -1,6 +1,6 @@
 /**
- * Where the messages of a replica's protocol go: to all whom the protocol names, without what they
- * hold of the log already, or to the one node that asked.
+ * Sends a replica's protocol messages. They normally go to the recipients that the protocol names,
+ * without the log entries that those already hold. A reply can instead be directed to one node.
  */
 import type { EpochMessage } from '../../protocol/membership/state.ts';
 import type { Message } from '../../protocol/replication/state.ts';
@@ -22,7 +22,7 @@ export class Outbox {
     else if (to.length > 0) for (const each of this.#shared.sent(message)) this.#o.send(to, each);
   }
 
-  /** What the protocol sends while `act` runs goes to this node alone. */
+  /** Runs `act`, and sends all messages that it produces to `node` only. */
   answering(node: string, act: () => void): void {
     this.#asker = node;
     act();

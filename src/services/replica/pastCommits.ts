@@ -1,18 +1,20 @@
 /**
- * How much of a group's log was chosen at times gone by: by this a replica tells whether a request is
- * older than what it remembers of its log. What must hold: no time is said to have had more slots
- * chosen than it had; of times that are long gone nothing is known, which is none.
+ * Recent samples of a group's commit index over time. A replica uses them to decide whether a
+ * request is older than the writes that it can still deduplicate.
+ *
+ * Invariant: The result for a given time never exceeds the true commit index at that time. It is 0
+ * for times before the oldest sample.
  */
 
-/** A client that tries one write for longer than this many notes takes the risk of an older one. */
+/** A write that is retried for longer than these samples span is treated as arbitrarily old. */
 const notesMax = 64;
 
 export class PastCommits {
-  /** In the order of their times. */
+  /** In time order. */
   readonly #notes: { readonly atMs: number; readonly commit: number }[] = [];
   readonly #noteMs: number;
 
-  /** `noteMs`: between two notes. */
+  /** `noteMs` is the minimum interval between two samples. */
   constructor(noteMs: number) {
     this.#noteMs = noteMs;
   }
@@ -24,7 +26,9 @@ export class PastCommits {
     if (this.#notes.length > notesMax) this.#notes.shift();
   }
 
-  /** For a child that splits off at a slot, and goes on with the same numbers. */
+  /**
+   * Copies the history for the child of a split at slot `last`, which continues the slot numbering.
+   */
   fork(last: number): PastCommits {
     const child = new PastCommits(this.#noteMs);
     for (const { atMs, commit } of this.#notes) child.note(atMs, Math.min(commit, last));

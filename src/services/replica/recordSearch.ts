@@ -14,7 +14,7 @@ import { readImageFacts, recordKinds } from './groupRecords.ts';
 
 /** The most commands that a record is assumed to hold. */
 const commandsMax = 4_096;
-/** What a record holds beside its commands takes fewer bytes: header, ballot, counts and padding. */
+/** An upper bound on a record's size without its commands: header, ballot, counts and padding. */
 const overheadBytesMax = 512;
 
 const writer = new ByteWriter();
@@ -27,7 +27,7 @@ function encoded(command: Command): Buffer {
 export class RecordSearch {
   readonly wanted: Fingerprint;
   #found: Uint8Array | undefined;
-  /** By slot, the last version of each. */
+  /** The latest version of each command, by slot. */
   readonly #commands = new Map<number, Buffer>();
   readonly #ballots = new Map<string, Ballot>();
 
@@ -43,7 +43,7 @@ export class RecordSearch {
     return isBatch ? Math.max(1, slot + 1 - Math.min(bytes, commandsMax)) : slot + 1;
   }
 
-  /** An intact record of the same group, from any replica's log. */
+  /** Adds an intact record of the same group, from any replica's log. */
   addRecord({ kind, slot = 0, body }: LogEntry): void {
     if (this.#found !== undefined) return;
     if (kind === this.wanted.kind && slot === this.wanted.slot && this.#matches(body)) {
@@ -81,14 +81,14 @@ export class RecordSearch {
     return recordBytes(body.length) === bytes && sums.includes(checksum(body));
   }
 
-  /** The body of the wanted record, if what was added is enough. */
+  /** Returns the body of the wanted record, or undefined if it cannot be rebuilt yet. */
   result(): Uint8Array | undefined {
     if (this.#found !== undefined) return this.#found;
     for (const body of this.#candidates()) if (this.#matches(body)) return body;
     return undefined;
   }
 
-  /** The encodings of groupRecords.ts. */
+  /** Yields possible bodies, encoded as in src/services/replica/groupRecords.ts. */
   *#candidates(): Generator<Uint8Array> {
     const { kind, slot } = this.wanted;
     const last = this.#commands.get(slot);

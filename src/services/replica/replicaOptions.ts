@@ -1,4 +1,7 @@
-/** What a replica is given by its node, and where it takes up. */
+/**
+ * The dependencies that a node passes to a replica, and the recovery of the replica's initial
+ * state.
+ */
 import { lead } from '../../protocol/birth.ts';
 import { restart } from '../../protocol/membership/recovery.ts';
 import { init } from '../../protocol/membership/state.ts';
@@ -23,57 +26,67 @@ import type { SuspicionTimes } from './suspicion.ts';
 import type { Turns } from './copying/turns.ts';
 
 export interface ReplicaOptions {
-  /** Of the group. */
+  /** The group number. */
   readonly number: number;
   readonly identity: Identity;
-  /** By how much longer than the leases that it grants now those may be that it granted before. */
+  /**
+   * How much longer than the current lease duration a lease granted before the restart may last.
+   */
   readonly longerMs?: number;
-  /** The members of the group when it was made. */
+  /** The group's initial members. */
   readonly first: Configuration;
-  /** What the log held of it; undefined for a replica that has never run. */
+  /** The state recovered from the log, or undefined for a replica that has never run. */
   readonly image: GroupImage | undefined;
-  /** It begins with that image for the first time: see src/protocol/birth.ts. */
+  /** Whether this process has just created that image: see src/protocol/birth.ts. */
   readonly isNew?: boolean;
-  /** From its parent, in place of the tokens of the image. */
+  /** The deduplication state inherited in a split. It replaces the image's idempotency tokens. */
   readonly inherited?: Remembered | undefined;
   readonly items: Items;
-  /** Whether one that waits to be a member is to become a storage replica. */
+  /** Whether a future member will become a storage replica. */
   readonly takesItems: boolean;
   readonly times: SuspicionTimes;
-  /** The ballot that it stands with in place of its next one; undefined: none now. */
+  /**
+   * Chooses the ballot to campaign with, given the next one. Returns undefined to skip the
+   * election.
+   */
   readonly standing?: (next: Ballot) => Ballot | undefined;
-  /** Of all groups on the node. */
+  /** This and the next two fields are shared by all groups on the node. */
   readonly elections: Elections;
   readonly leases: LeaseRounds;
   readonly copies: Copies;
-  /** Its items cannot be read to copy them. */
+  /** Called if the items cannot be read for a snapshot. */
   readonly unreadable: (error: unknown) => void;
   readonly nowMs: () => number;
   readonly send: (to: readonly string[], message: GroupMessage) => void;
   readonly sendTo: (node: string, message: GroupMessage) => void;
   readonly nodeOf: (replica: string) => string;
   readonly zoneOf: (replica: string) => string;
-  /** Whether another node answers this one. */
+  /** Whether another node is reachable from this one. */
   readonly reaches?: ((node: string) => boolean) | undefined;
-  /** Of the node, where the replica writes its records: kept once they are durable. */
+  /** The node's write-ahead log. An append resolves once the record is durable. */
   readonly log: Pick<Log, 'append'>;
-  /** Something may be seen that was not: replies, commits. Called often; do little. */
+  /**
+   * Called when there may be new commits or replies to process. Called often, so it must be cheap.
+   */
   readonly dirty: (replica: Replica) => void;
-  /** It has told a tick how long it rests, and rests no more. */
+  /** Called when an idle replica needs a tick sooner than it last reported. */
   readonly wake: () => void;
-  /** The last slot that the archive lists, where this replica leads; undefined: there is none. */
+  /** Returns the last archived slot, while this replica leads. Undefined if there is no archive. */
   readonly archived?: () => number;
   readonly trace?: Trace<State, Output>;
   readonly limits?: Limits;
 }
 
-/** Copies of items of all groups on the node. */
+/** Limits the snapshot copies of all groups on the node. */
 export interface Copies {
   readonly made: Turns;
   readonly served: Turns;
 }
 
-/** The log is without slots that the items lack: whatever took them away, peers have them. */
+/**
+ * The items lack slots that were already truncated from the log. Whatever the cause, peers have
+ * them.
+ */
 export class ItemsLost extends Error {
   override readonly name = 'ItemsLost';
 }
@@ -85,11 +98,14 @@ type Given = Pick<
 
 interface Beginning {
   readonly start: State;
-  /** What one that waits has copied, after what it took up. */
+  /** The entries that a future member has copied, after any slots that it skipped. */
   readonly copied: readonly Command[];
 }
 
-/** Where a replica takes up: as a member of the first epoch, as what the log held, or waiting. */
+/**
+ * Computes a replica's initial state: a new member of the first epoch, a member recovered from its
+ * log, or a future member that is still catching up.
+ */
 export function beginning(o: Given): Beginning {
   const { start, copied } = begun(o);
   const state = lead(start, { isNew: o.isNew === true });
@@ -107,7 +123,7 @@ function begun(o: Given): Beginning {
   const { log } = image;
   if (o.takesItems) {
     checkItems(o, log);
-    // What it copied last may be in the log, and not in the items yet.
+    // The most recently copied entries may be in the log but not yet in the items.
     o.items.copy(log.base + 1, log.slice(log.base + 1));
   }
   const waiting = { ...image, log: CommandLog.of([], log.base) };
@@ -122,8 +138,9 @@ function checkItems({ identity, items }: Given, { base }: CommandLog): void {
 }
 
 /**
- * What was written down to be chosen is, as far as the items bear it out: items that came by a copy
- * may be ahead of the log, which then holds what nobody chose.
+ * Recovers a member. A slot counts as chosen only if the log says so and the items have applied it.
+ * The items alone are not enough: a copied snapshot may be ahead of the log, whose entries may then
+ * not be the chosen ones.
  */
 function member(o: Given, image: GroupImage): State {
   const { identity, items } = o;

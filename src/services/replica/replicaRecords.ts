@@ -1,6 +1,6 @@
 /**
- * A replica's state as records of its node's log: what a step changed, and what must be carried on
- * where older records leave the disk.
+ * Turns a replica's state into records of its node's log: the changes made by each step, and the
+ * checkpoint that is written before older records are deleted.
  */
 import type { Opening, State } from '../../protocol/membership/state.ts';
 import { CommandLog } from '../../protocol/replication/commandLog.ts';
@@ -14,11 +14,11 @@ import type { Tokens } from './tokens.ts';
 
 interface ReplicaRecordsOptions {
   readonly group: number;
-  /** Whether the region has an archive: nothing leaves the disk without one. */
+  /** Whether the region has an archive. Without one, no record is ever deleted. */
   readonly archives: boolean;
   readonly floor: Floor;
   readonly tokens: Tokens;
-  /** What a replica that waits has copied, after what it took up. */
+  /** The entries that a future member has copied, after any slots that it skipped. */
   readonly copied: () => readonly Command[];
   readonly recordBytes: number | undefined;
 }
@@ -27,10 +27,12 @@ export type Records = readonly GroupRecord[];
 
 const nothing = (): void => undefined;
 
-/** Of records that were appended in order; where the log has stopped, nothing more becomes durable. */
+/**
+ * Calls back once all appends, made in order, are durable. Never calls back if the log has failed.
+ */
 export function whenDurable(written: readonly Promise<unknown>[], durable: () => void): void {
   const last = written.at(-1);
-  if (last === undefined) throw new Error('replica: a write changes the image');
+  if (last === undefined) throw new Error('replica: a write must change the image');
   for (const each of written) if (each !== last) each.catch(nothing);
   last.then(durable, nothing);
 }
@@ -46,9 +48,9 @@ export class ReplicaRecords {
     this.#o = o;
   }
 
-  /** What a step changed of the durable image, in order. */
+  /** Returns the records, in order, for a step's changes to the durable state. */
   of(before: State, after: State): readonly GroupRecord[] {
-    // It took up behind a copy: there is nothing before that.
+    // The replica skipped ahead during catch-up, so a checkpoint replaces all earlier records.
     if (after.log.base > before.log.base) return [this.#image(after, after.log.base)];
     const had = image(before);
     const entered = before.epoch === 0 && after.epoch > 0;
@@ -60,7 +62,7 @@ export class ReplicaRecords {
     return records.map((record) => entryOf(this.#o.group, record));
   }
 
-  /** All that is known beside the log after a slot. */
+  /** A checkpoint of all state except the log entries after `base`. */
   #image(state: State, base: number): GroupRecord {
     const { floor, tokens } = this.#o;
     const { promised, logBallot } = state;
@@ -75,12 +77,15 @@ export class ReplicaRecords {
     });
   }
 
-  /** What an image takes beside a few names. */
+  /** The approximate size of a checkpoint, which consists mostly of idempotency tokens. */
   get carriedBytes(): number {
     return this.#o.tokens.bytes;
   }
 
-  /** What the log of the node needs to know before it drops records of this replica. */
+  /**
+   * Tells the node's log which of this replica's records it must retain, and provides the
+   * checkpoint.
+   */
   kept(state: State): Kept {
     const { archives, floor, group } = this.#o;
     const { needless } = floor;

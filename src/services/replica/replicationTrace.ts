@@ -1,10 +1,13 @@
 /**
- * What the replicas of a node do, as lines of a recording: the action, its arguments, and what it
- * changed of the replica's own variables, under the names of specs/replication/Replication.tla and
- * specs/membership/Membership.tla. What must hold: a step is written before anything of it can be
- * seen elsewhere, and what a replica has kept before anybody builds on it; values are the code's own
- * (ballots, commands, milliseconds), and nothing of what was done is left out or judged here.
- * src/recorded say them in the values of the specs.
+ * Records the steps of a node's replicas. Each line has the action, its arguments and the variables
+ * that it changed, named as in specs/replication/Replication.tla and
+ * specs/membership/Membership.tla.
+ *
+ * Invariants:
+ * - A step is recorded before any of its effects is visible elsewhere.
+ * - A replica's durable commit index is recorded before anything relies on it.
+ * - Values are the code's own (ballots, commands, milliseconds), and no step is omitted or checked
+ *   here. src/recorded translates them into the specs' values.
  */
 import type { Output, State } from '../../protocol/membership/state.ts';
 import type { Ballot } from '../../protocol/replication/ballot.ts';
@@ -17,29 +20,31 @@ interface Fields {
   readonly [name: string]: Value;
 }
 
-/** Changes of a variable's parts: those of `bisim/recorder`. */
+/** Partial updates of a variable, as provided by `bisim/recorder`. */
 export interface Parts<P> {
   put(path: readonly string[], value: Value): P;
   append(values: readonly Value[], path: readonly string[]): P;
   drop(count: number, path: readonly string[]): P;
 }
 
-/** A recorder of `bisim/recorder`: services know no toolkit. */
+/**
+ * The interface of `bisim/recorder`, repeated here because services must not import the toolkit.
+ */
 export interface StepRecorder<P> {
   record(action: string, args: Fields, changed: Readonly<Record<string, P>>): void;
   send(): number;
   receive(token: number): void;
 }
 
-/** What sees the steps of a node: a recorder, or whoever judges them. */
+/** An observer of a node's steps: either a recorder or a live checker. */
 export interface RegionTrace {
   of(group: number, replica: string): Trace<State, Seen>;
-  /** Of a recorder: what ties its events to those of other nodes. */
+  /** Set for a recorder, to order its events relative to those of other nodes. */
   readonly tokens?: Tokens;
 }
 
 interface Tokens {
-  /** Goes before what is sent to another node, whose recorder then takes it. */
+  /** Returns the token to send ahead of a message, for the receiving node's recorder. */
   send(): number;
   receive(token: number, node: string): void;
 }
@@ -65,7 +70,7 @@ function commandOf(command: Command): Value {
 
 type AnyMessage = object & { readonly ballot?: Ballot; readonly logBallot?: Ballot };
 
-/** A message without its commands: where they come to, they stand in the log. */
+/** Converts a message without its commands, which are recorded when they reach a log. */
 function messageOf(message: AnyMessage): Fields {
   const fields: Record<string, Value> = {};
   for (const [name, value] of Object.entries(message) as [string, unknown][]) {
@@ -79,12 +84,12 @@ function messageOf(message: AnyMessage): Fields {
 
 const million = 1_000_000;
 
-/** Of a clock that all processes of a machine share, in seconds and microseconds. */
+/** Formats a time of the machine-wide clock as seconds and microseconds. */
 const instant = (us: number): Value => [Math.floor(us / million), us % million];
 
 /**
- * When a step was taken: at the time that it took for now. A process may have been stopped since;
- * else that time is as good as now, and finer.
+ * The timestamp of a step. Uses the current time, which is more precise, unless the process was
+ * paused after the step read its `nowMs`. The result then lies within that millisecond.
  */
 function takenUs(nowMs: number | undefined, originUs: number): number {
   const us = machineUs();
@@ -113,7 +118,7 @@ interface Given {
 
 type Seen = Output | { readonly kind: 'send' };
 
-/** What a change of the members is about. */
+/** The arguments of a membership change. */
 function configurationOf({ start, epoch, members, storage }: Given): Fields {
   return {
     ...(start !== undefined && { start }),
@@ -147,12 +152,12 @@ function argsOf(given: Given, outputs: readonly Seen[]): Fields {
   };
 }
 
-/** No item has this text. */
+/** A value that no item can have. */
 const noItem = 'no item';
 
 /**
- * A write whose value the leader decided, as the spec knows writes: with the value that it was given;
- * one that was refused, as one whose condition did not hold.
+ * Rewrites a write whose value the leader computed as a write that the spec knows. An accepted one
+ * gets the resulting value, and a rejected one gets a condition that is always false.
  */
 function asWritten(given: Given, { waiting, log }: State): Given {
   if (given.decide === undefined) return given;
@@ -161,7 +166,7 @@ function asWritten(given: Given, { waiting, log }: State): Given {
   return { ...given, value: null, condition: { expected: noItem } };
 }
 
-/** Whether a log is another one with more at its end; slots that were dropped do not count. */
+/** Whether `after` extends `before`, ignoring truncated slots. */
 function appends(before: CommandLog, after: CommandLog): boolean {
   if (after.extends(before)) return true;
   if (after.length < before.length || after.base > before.length) return false;
@@ -175,7 +180,7 @@ const all = (log: CommandLog): Value => log.slice(log.base + 1).map(commandOf);
 const ballots = ['promised', 'logBallot', 'ballot', 'relinquished'] as const;
 const plain = ['phase', 'barrier', 'commit', 'epoch', 'opened'] as const;
 
-/** The variables that changed; of `unsynced` only that writes became durable. */
+/** The variables that a step changed. For `unsynced`, only completed fsyncs are recorded. */
 function changesOf<P extends Parts<P>>(before: State, after: State, change: () => P) {
   const changed: Record<string, P> = {};
   const r = after.group.id;
@@ -212,7 +217,7 @@ function changesOf<P extends Parts<P>>(before: State, after: State, change: () =
   return changed;
 }
 
-/** Where a process begins: all that it holds. */
+/** The full state with which a replica starts. */
 function startOf<P extends Parts<P>>(
   { group, promised, logBallot, log, commit }: State,
   c: () => P,
@@ -227,7 +232,10 @@ function startOf<P extends Parts<P>>(
   };
 }
 
-/** When this process's clock began; a pause between two readings makes it too early, never late. */
+/**
+ * Estimates when this process's clock started. A pause between the two readings makes a sample too
+ * early, never too late, so the latest one is the best.
+ */
 function clockOriginUs(): number {
   const readings = Array.from({ length: 50 }, () => {
     return machineUs() - Math.floor(1000 * processMs());
@@ -235,13 +243,13 @@ function clockOriginUs(): number {
   return Math.max(...readings);
 }
 
-/** Records through a recorder; `change` begins a change of parts. */
+/** Creates a trace that writes to `recorder`. `change` starts a partial update of a variable. */
 export function replicationTrace<P extends Parts<P>>(
   recorder: StepRecorder<P>,
   change: () => P,
 ): RegionTrace {
   const originUs = clockOriginUs();
-  /** The last token of each node that came since the last step: this step may depend on it. */
+  /** The latest token from each node since the previous step. The next step may depend on them. */
   let heard = new Map<string, number>();
   const of = (group: number, replica: string): Trace<State, Seen> => {
     return (action, given: Given, before, after, outputs) => {

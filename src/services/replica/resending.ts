@@ -1,26 +1,29 @@
 /**
- * When a leader sends again what its members seem to lack, and how much of it: after a link was made
- * anew, where a member has not come further since the last look, and at once where one has taken all
- * that was sent again and lacks more. What must hold: a member that lacks something is sent it again
- * until it has it; what is sent at a time is bounded, however much a member lacks. A commit that was
- * told to a member before it had the slot is lost on it: it is told once more when all members have
- * come to the end of the log, since no later write may do it.
+ * Decides when a leader resends entries to its members, and how many. It resends after a reconnect,
+ * when a member has stopped making progress, and at once when a member has acknowledged one batch
+ * but lacks more.
+ *
+ * Invariants:
+ * - Missing entries are resent until the member has them.
+ * - Each batch is bounded, however far behind the member is.
+ * - The commit index is sent again once all members have the whole log. A member ignores a commit
+ *   for a slot that it lacks, and there may be no later write to repeat it.
  */
 import type { State } from '../../protocol/replication/state.ts';
 import { sizeOf } from './commandCodec.ts';
 
-/** How far the members are. */
+/** The members' replication progress. */
 type Held = Pick<State, 'acked' | 'commit' | 'log' | 'group'>;
 
-/** To one member at a time. */
+/** The limits of one batch for one member. */
 const slotsMax = 4_096;
 const bytesMax = 4 << 20;
-/** A member is given one tick for each so many bytes that it lacks, up to a limit. */
+/** A member is allowed one tick to acknowledge this many missing bytes, up to a maximum. */
 const bytesPerTick = 100 << 10;
 const patienceTicksMax = 10;
-/** What a member that has not joined lacks is unknown, and is estimated by this many of the last slots. */
+/** The gap of a member that has not joined is unknown, so assume that it lacks this many slots. */
 const joinSlots = 16;
-/** For so many leases a member that answers may take nothing. */
+/** How many lease durations a responsive member may go without accepting any entry. */
 const inVainLeases = 5;
 
 /**
@@ -40,25 +43,26 @@ export class Resending {
   /** By member: ticks without progress since it was last found overdue. */
   readonly #stalledTicks = new Map<string, number>();
   readonly #heldBefore = new Map<string, number>();
-  /** Of the members that lack much: what the last sending ends with. */
+  /** For each member that needs several batches, the last slot of the latest batch. */
   readonly #sentThrough = new Map<string, number>();
-  /** Of the members that have taken nothing since a link was made anew: since when they could have. */
+  /** The members that have made no progress since a reconnect, and since when they could have. */
   readonly #standing = new Map<string, { readonly slots: number; sinceMs?: number | undefined }>();
 
-  /** What was sent to others until now may not have come. */
+  /** Called when messages sent so far may have been lost. */
   mayHaveLost(): void {
     this.#lost = true;
   }
 
   /**
-   * A member has not kept all that is chosen. It may have begun anew after it was told, or not have been there to hear
-   * it, as a child that waits for its parent to split again: it is told once more.
+   * Resends the commit index to a member that reports an older one. The member may have restarted,
+   * or not have existed when it was sent, like a child group that waits for its parent to redo a
+   * split.
    */
   mayNotKnow(member: string): void {
     this.#heldBefore.delete(member);
   }
 
-  /** Asked at every tick of one that leads. */
+  /** Whether to resend now. The leader calls this on every tick. */
   isDue({ acked, log, group }: Held): boolean {
     let [stuck, changed, whole] = [this.#lost, false, true];
     this.#lost = false;
@@ -78,8 +82,9 @@ export class Resending {
   }
 
   /**
-   * Whether a member came back with less than it had acknowledged, as from a disk that only said it had synced: it
-   * grants leases, and takes nothing. Only an election finds out what it has. Asked before `isDue`.
+   * Whether a member has lost entries that it acknowledged, for example because its disk did not
+   * honour an fsync. Such a member grants leases but accepts nothing, and only an election
+   * discovers its real log. Must be called before `isDue`.
    */
   isInVain({ acked, held, log, group }: State, nowMs: number): boolean {
     if (this.#lost)
@@ -99,7 +104,7 @@ export class Resending {
     return false;
   }
 
-  /** A member has told how far it is: whether it waits for more of what it lacks. */
+  /** Called on an acknowledgement. Returns whether the member is ready for its next batch. */
   continues({ acked, log }: State, member: string): boolean {
     const through = this.#sentThrough.get(member);
     if (through === undefined || (acked[member] ?? 0) < through) return false;
@@ -107,7 +112,10 @@ export class Resending {
     return through < log.length;
   }
 
-  /** How many slots each member is sent: as many as the one that lacks most can be sent. */
+  /**
+   * Returns the number of slots to send to each member, sized for the member that is furthest
+   * behind.
+   */
   slots({ acked, log, group }: State): number {
     const behind = group.members.map((member) => acked[member] ?? 0).filter((held) => held > 0);
     const first = Math.max(log.base, Math.min(log.length, ...behind));
@@ -124,7 +132,7 @@ export class Resending {
     return slots;
   }
 
-  /** All members hold all there is, and all of it is known to be chosen. */
+  /** Whether every member has the whole log, and all of it is known to be chosen. */
   isIdle({ acked, commit, log, group }: Held): boolean {
     if (this.#lost || commit < log.length) return false;
     return group.members.every((member) => {

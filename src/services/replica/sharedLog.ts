@@ -1,9 +1,11 @@
 /**
- * What two members both hold is not sent between them in an election. Logs of one ballot are the
- * log of that ballot's leader, each as far as it goes: so a candidate tells whose log it holds and
- * how much of it, and a promise or a join leaves out what its receiver can put in from its own log.
- * What must hold: put together again it is the message that was made (OneLogInv); else nothing
- * comes of it.
+ * Avoids sending, during an election, log entries that both members already hold. All logs with the
+ * same log ballot are prefixes of that ballot's leader's log. A candidate therefore announces its
+ * log ballot and length, and a promise or join omits the entries that its receiver can fill in
+ * locally.
+ *
+ * Invariant: A reassembled message equals the original (OneLogInv). A message that cannot be
+ * reassembled is dropped.
  */
 import type { EpochMessage } from '../../protocol/membership/state.ts';
 import { compareBallots, noBallot, sameBallot } from '../../protocol/replication/ballot.ts';
@@ -13,14 +15,16 @@ import type { Join, Message, PromiseMessage, State } from '../../protocol/replic
 import { sizeOf } from './commandCodec.ts';
 import { trimmed } from './joining.ts';
 
-/** Whose log a candidate holds, and how much of it. */
+/** Announces a candidate's log ballot and log length. */
 export interface Holds {
   readonly type: 'holds';
   readonly ballot: Ballot;
   readonly logBallot: Ballot;
   readonly length: number;
 }
-/** A message without its first entries, so many, which stand in the log of that ballot. */
+/**
+ * A message without its first `left` entries, which the receiver takes from its log of `logBallot`.
+ */
 export interface Partly {
   readonly type: 'partly';
   readonly logBallot: Ballot;
@@ -28,19 +32,22 @@ export interface Partly {
   readonly message: Join | PromiseMessage;
 }
 
-/** What is smaller is sent: most elections have nothing to leave out. */
+/** Smaller prefixes are simply sent. Most elections have nothing to omit. */
 const leftOutBytesMin = 64 << 10;
 
-/** Under a ballot: whose log a member came with, and how long that was. */
+/** The log ballot and log length that a member had in the election for `ballot`. */
 type Held = Omit<Holds, 'type'>;
 
 type Sent = Message | EpochMessage | Holds | Partly;
 
 export class SharedLog {
   readonly #state: () => State;
-  /** How much a member copied of what is chosen; see joining.ts. */
+  /** Returns how many chosen slots a member has copied; see src/services/replica/joining.ts. */
   readonly #copiedBy: (member: string) => number;
-  /** What candidates told, and what those came with that promised this one, by their names. */
+  /**
+   * By replica name: the logs announced by candidates, and those of members that promised this
+   * replica.
+   */
   readonly #asked = new Map<string, Held>();
   readonly #promised = new Map<string, Held>();
   #inherited: Held | undefined;
@@ -50,13 +57,16 @@ export class SharedLog {
     this.#copiedBy = copiedBy;
   }
 
-  /** What was told of another epoch is of no use. */
+  /** Forgets the previous epoch's logs. */
   entered(): void {
     this.#asked.clear();
     this.#promised.clear();
   }
 
-  /** Hands on the message that was made, where one came that can be put together. */
+  /**
+   * Stores a candidate's announcement, or reassembles a partial message and delivers it if
+   * possible.
+   */
   receive(message: Holds | Partly, take: (whole: Join | PromiseMessage) => void): void {
     if (message.type === 'partly') {
       const whole = this.#whole(message);
@@ -67,7 +77,7 @@ export class SharedLog {
     this.#asked.set(ballot.replica, { ballot, logBallot, length });
   }
 
-  /** What is sent for a message of the protocol, in this order. */
+  /** Returns the messages to send, in order, in place of a protocol message. */
   sent(message: Message | EpochMessage): readonly Sent[] {
     if (message.type === 'join') {
       const join = this.#join(message);
@@ -82,7 +92,10 @@ export class SharedLog {
     return [this.#without(message, message.logBallot, asked) ?? message];
   }
 
-  /** What is chosen and large is copied all the same. */
+  /**
+   * Shrinks a join. If many chosen entries remain, returns undefined, and the member must copy
+   * them.
+   */
   #join(message: Join): Join | Partly | undefined {
     const { commit } = this.#state();
     const copied = this.#copiedBy(message.to);
@@ -118,7 +131,7 @@ export class SharedLog {
     };
   }
 
-  /** What this candidate holds, or held when it won. */
+  /** This candidate's log or, once it has won, the log that it adopted. */
   #own(ballot: Ballot): Held | undefined {
     const { phase, ballot: own, logBallot, log } = this.#state();
     if (phase === 'follower' || !sameBallot(own, ballot)) return undefined;
@@ -126,20 +139,20 @@ export class SharedLog {
     return sameBallot(this.#inherited?.ballot ?? noBallot, ballot) ? this.#inherited : undefined;
   }
 
-  /** Undefined: this replica does not hold what was left out. */
+  /** Reassembles a message. Returns undefined if this replica lacks the omitted entries. */
   #whole({ logBallot, left, message }: Partly): Join | PromiseMessage | undefined {
     const { log, logBallot: now } = this.#state();
     const { ballot, start, entries } = message;
     const joined = { ballot, logBallot: now, length: log.length };
     const own = message.type === 'promise' ? this.#own(ballot) : joined;
     if (own === undefined || start < log.base || start + left > own.length) return undefined;
-    // Who has joined holds what the join brought.
+    // A member that has already joined this ballot holds all entries of the join.
     const same = sameBallot(own.logBallot, logBallot);
     if (!same && !(message.type === 'join' && sameBallot(now, ballot))) return undefined;
     return { ...message, entries: [...log.slice(start + 1, start + left), ...entries] };
   }
 
-  /** A promise is about to be received, and may win the election. */
+  /** Called before a promise is processed, since it may win the election and replace the log. */
   receives(message: PromiseMessage): void {
     const { ballot, logBallot, from } = message;
     const { ballot: own, phase, logBallot: ownLogBallot, log, votes } = this.#state();

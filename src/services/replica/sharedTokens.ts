@@ -1,19 +1,21 @@
 /**
- * Tokens that a group has in common with others since a split. To copy 100,000 of them for a child takes longer
- * than a write may wait, so both keep the same maps. What must hold: a map that is shared never changes.
+ * The idempotency tokens that a group shares with related groups after a split. Copying 100,000
+ * tokens for the child would delay writes too long, so both groups refer to the same maps.
+ *
+ * Invariant: A shared map is never modified.
  */
 import type { TokenSlot } from './tokens.ts';
 
-/** Of the slots between two splits. */
+/** The tokens of the slots between two splits. */
 interface Layer {
   readonly slots: ReadonlyMap<string, TokenSlot>;
   readonly last: number;
 }
 
-/** Each write looks into all of them. */
+/** Limited because every write searches all layers. */
 const layersMax = 6;
 
-/** The two smallest neighbours become one. */
+/** Merges the two adjacent layers with the smallest combined size. */
 function joined(layers: readonly Layer[]): readonly Layer[] {
   const sizes = layers.slice(1).map(({ slots }, i) => layers[i]!.slots.size + slots.size);
   const at = sizes.indexOf(Math.min(...sizes));
@@ -23,10 +25,13 @@ function joined(layers: readonly Layer[]): readonly Layer[] {
 }
 
 export class SharedTokens {
-  /** The oldest first. */
+  /** Oldest first. */
   #layers: readonly Layer[] = [];
   #size = 0;
-  /** Up to this slot they count no more here. */
+  /**
+   * This group has evicted the tokens up to this slot, although the shared maps may still hold
+   * them.
+   */
   #gone = 0;
 
   get size(): number {
@@ -41,14 +46,16 @@ export class SharedTokens {
     return undefined;
   }
 
-  /** Of the slots after those that are here, up to `last`. Nobody changes the map from now on. */
+  /**
+   * Adds a layer for the next slots, up to `last`. The caller must not modify the map afterwards.
+   */
   add(slots: ReadonlyMap<string, TokenSlot>, last: number): void {
     const layers = [...this.#layers, { slots, last }];
     this.#layers = layers.length > layersMax ? joined(layers) : layers;
     this.#size += slots.size;
   }
 
-  /** The oldest one that counts. */
+  /** Evicts a token, which must be the oldest live one. */
   forget({ slot }: TokenSlot): void {
     this.#gone = slot;
     this.#size -= 1;

@@ -1,8 +1,9 @@
 /**
- * Whether the leader of a group is to be replaced, as one replica sees it: the failure detector of
- * specs/detection over the term of one leader after the other; an election that came to nothing begins
- * another one. A replica that knows of no leader treats the group as one whose leader is silent. What must
- * hold: the detector's state changes by its own actions alone.
+ * Decides, for one replica, when the group's leader should be replaced. It runs the failure
+ * detector of specs/detection once per leader's term, and a failed election starts a new term. A
+ * replica that knows of no leader behaves as if the leader were silent.
+ *
+ * Invariant: The detector's state changes only through its own actions.
  */
 import * as detector from '../../protocol/failureDetector.ts';
 import type { Follower, Setup } from '../../protocol/failureDetector.ts';
@@ -12,30 +13,36 @@ import type { Message } from '../../protocol/replication/state.ts';
 import type { Answer, Question } from './messageCodec.ts';
 
 export interface SuspicionTimes {
-  /** Silence after which the leader is suspected. */
+  /** The leader is suspected after this much silence. */
   readonly suspectMs: number;
-  /** How long a replica waits longer for each one that stands before it in the group. */
+  /** The extra delay for each candidate that ranks ahead of this replica. */
   readonly staggerMs: number;
-  /** Between two questions, or two elections, that came to nothing; each next election has twice as long. */
+  /** The delay before a failed question or election is retried. It doubles with each election. */
   readonly retryMs: number;
-  /** How long a replica that begins waits longer for each one that stands before it. */
+  /** At startup, a further delay for each candidate that ranks ahead of this replica. */
   readonly beginMs: number;
-  /** How much later than others this node does anything of it now: its disk is slow. */
+  /** The current extra delay for this whole node, which is nonzero while its disk is slow. */
   readonly holdBackMs?: () => number;
 }
 
 const nobody = '';
-/** How often the time that an election has is doubled: a slow disk takes a second to keep a promise. */
+/**
+ * The maximum number of times that the election timeout doubles. A slow disk can take a second to
+ * persist a promise.
+ */
 const doubledMax = 2;
 /** How long an announced successor is preferred, in case the leader decides not to hand over. */
 const successorMs = 2_000;
-/** Timeouts between two probes: an ordinary failover is over before the first. */
+/** The number of timeouts between two probes. An ordinary failover ends before the first probe. */
 const probeTimeouts = 2;
 
 export class Suspicion {
   readonly #times: SuspicionTimes;
   readonly #candidates: readonly string[];
-  /** How many of those that may lead stand before it, the leader it knew last not counted; or -1. */
+  /**
+   * The number of candidates ahead of this replica, excluding the last known leader. -1 if it
+   * cannot lead.
+   */
   #rank: number;
   readonly #ask: (message: Question) => void;
   readonly #elect: () => void;
@@ -44,27 +51,33 @@ export class Suspicion {
   #hasAbstained = false;
   #setup: Setup;
   #state: Follower;
-  /** Questions of earlier terms: nobody takes an answer to one of them for one of this. */
+  /**
+   * The number of questions asked in earlier terms. It offsets question numbers, so that old
+   * answers are ignored.
+   */
   #askedBefore = 0;
   #seenMs: number;
-  /** When the leader was heard last, if nobody has looked since; else -1. */
+  /** The time of the latest heartbeat that has not been applied to the detector yet, or -1. */
   #heardMs = -1;
-  /** When the next question or election may be made. */
+  /** The earliest time for the next question or election. */
   #nextMs = 0;
-  /** In which this replica stood since there was a leader. */
+  /** The number of elections that this replica has started since there last was a leader. */
   #elections = 0;
   #successor: { readonly replica: string; readonly untilMs: number } | undefined;
 
   constructor(o: {
     readonly self: string;
     readonly members: readonly string[];
-    /** Those members that may lead. */
+    /** The members that may lead. */
     readonly candidates: readonly string[];
     readonly times: SuspicionTimes;
     readonly nowMs: number;
     readonly ask: (message: Question) => void;
     readonly elect: () => void;
-    /** The others can elect without this replica, and whom they elect so serves sooner. */
+    /**
+     * Whether the others can elect a leader without this replica's vote, and that leader could then
+     * serve sooner.
+     */
     readonly isBurden?: (nowMs: number) => boolean;
   }) {
     this.#times = o.times;
@@ -92,14 +105,14 @@ export class Suspicion {
     };
   }
 
-  /** Of a term whose leader nobody has heard for the whole timeout. */
+  /** The detector's state for a term whose leader has been silent for the whole timeout. */
   #silent(): Follower {
     return detector.advance(detector.init('follower', this.#setup), {
       elapsed: this.#setup.timeout,
     });
   }
 
-  /** Another term begins. */
+  /** Starts a new term. */
   #begin(state: Follower): void {
     this.#askedBefore += this.#state.question;
     this.#state = state;
@@ -109,7 +122,7 @@ export class Suspicion {
     return this.#times.retryMs * 2 ** Math.min(this.#elections, doubledMax);
   }
 
-  /** What is asked again meanwhile must not end an election that is still to be won. */
+  /** Starts an election, and postpones further questions so that they do not disrupt it. */
   #stand(nowMs: number): void {
     this.#nextMs = Math.max(this.#nextMs, nowMs + this.#retryMs());
     this.#elections += 1;
@@ -125,14 +138,14 @@ export class Suspicion {
     return this.#setup.leader;
   }
 
-  /** The leader was heard, or another one than before. */
+  /** Records a heartbeat from the current leader or a new one. */
   heard(leader: string, nowMs: number): void {
-    // Where nothing was to be asked, the last time that the leader was heard is the one that counts.
+    // While the leader is not suspected, only its latest heartbeat matters, so defer the work.
     if (leader === this.#setup.leader && this.#state.phase === 'following') this.#heardMs = nowMs;
     else this.#hear(leader, nowMs);
   }
 
-  /** What is put off until somebody looks. */
+  /** Applies the deferred heartbeat, if any. */
   #catchUp(): void {
     if (this.#heardMs >= 0) this.#hear(this.#setup.leader, this.#heardMs);
   }
@@ -154,8 +167,8 @@ export class Suspicion {
   }
 
   /**
-   * What only the leader of the promised ballot sends tells that it is there. True where that is
-   * another one than this replica knew.
+   * Treats any message that only the leader of the promised ballot sends as a heartbeat. Returns
+   * true if the known leader changed.
    */
   hear({ type, ballot }: Message, promised: Ballot, nowMs: number): boolean {
     const before = this.leader;
@@ -169,7 +182,10 @@ export class Suspicion {
     return this.leader !== before;
   }
 
-  /** The leader gave up: there is none to wait for, but this replica lets others go first. */
+  /**
+   * Called when the group has no leader. This replica waits `waitMs` to let the others campaign
+   * first.
+   */
   vacant(nowMs: number, waitMs: number): void {
     const { self, members } = this.#setup;
     this.#setup = this.#setupFor(self, members, nobody);
@@ -180,14 +196,15 @@ export class Suspicion {
     this.#nextMs = nowMs + waitMs + this.#patience();
   }
 
-  /** If the leader hands over soon, `replica` stands for election first. */
+  /** If the leader hands over soon, `replica` campaigns first. */
   expectSuccessor(replica: string, nowMs: number): void {
     this.#successor = { replica, untilMs: nowMs + successorMs };
   }
 
   /**
-   * The leader itself said that it leads no more: nobody needs to be asked, and the first of the
-   * others stands for election now. They give it time: two that win one after the other cost a lease.
+   * Called when the leader announces that it has stepped down. No questions are needed, so the
+   * first candidate campaigns at once. The others wait, because two winners in a row make the group
+   * wait out a lease.
    */
   handedOver(nowMs: number): void {
     const successor = this.#successor;
@@ -200,8 +217,9 @@ export class Suspicion {
   }
 
   /**
-   * Another one stands for election, and this replica has promised it: that one is given time, whatever
-   * is answered to a question of before. Two that win one after the other cost a lease.
+   * Called after promising another candidate's ballot. Gives that candidate time to win, and
+   * ignores answers to earlier questions, because two winners in a row make the group wait out a
+   * lease.
    */
   yields(nowMs: number): void {
     this.#catchUp();
@@ -213,8 +231,8 @@ export class Suspicion {
   }
 
   /**
-   * Whether a candidate is left without an answer. That happens once: one that needs this vote stands
-   * again, and one that has won asks again.
+   * Whether to ignore a candidate's prepare. This happens at most once: a candidate that needs this
+   * vote campaigns again, and one that has won sends the prepare again.
    */
   abstains(nowMs: number): boolean {
     if (this.#hasAbstained || !this.#isBurden(nowMs)) return false;
@@ -223,7 +241,10 @@ export class Suspicion {
     return true;
   }
 
-  /** Others may still hear who led before this replica began: they will miss that one, and are to stand first. */
+  /**
+   * Lets the others campaign first. They may not yet have timed out on the leader from before this
+   * replica's restart.
+   */
   #standBack(): void {
     const { suspectMs, retryMs } = this.#times;
     this.#nextMs = Math.max(this.#nextMs, this.#beganMs + suspectMs + retryMs);
@@ -241,20 +262,24 @@ export class Suspicion {
     for (const output of step.outputs) if (output.kind === 'elect') this.#stand(nowMs);
   }
 
-  /** A tick before has nothing to do, unless something is received. */
+  /** Ticks before this time have nothing to do, unless a message arrives. */
   get dueMs(): number {
     if (this.#heardMs >= 0)
       return this.#heardMs + this.#setup.timeout + Math.max(0, this.#patience());
     return Math.max(this.#seenMs + this.#state.left, this.#nextMs);
   }
 
-  /** Asks where it is time; after an election that came to nothing, everything anew. */
+  /**
+   * Asks the other members about the leader when that is due. After a failed election, starts a new
+   * term.
+   */
   tick(nowMs: number): void {
     this.#catchUp();
-    // Most ticks find that the leader was heard not long ago.
+    // Fast path: the leader was heard recently.
     if (nowMs - this.#seenMs < this.#state.left) return;
     this.#advance(nowMs);
-    // Only the first of a group asks early enough to learn who is heard; the others lose nothing by waiting.
+    // Only the first candidate asks early enough to learn whether the others still hear a leader.
+    // The rest lose nothing by waiting.
     if (this.#rank > 0 && this.#isBurden(nowMs)) this.#standBack();
     if (this.#state.left > 0 || nowMs < this.#nextMs) return;
     this.#nextMs = nowMs + this.#times.retryMs + this.#patience();
@@ -264,7 +289,7 @@ export class Suspicion {
     this.#state = step.state;
     const number = this.#askedBefore + this.#state.question;
     this.#ask({ type: 'question', from: this.#setup.self, number });
-    // In a group of one there is nobody to ask.
+    // A group with a single member needs no answers.
     this.#take(detector.elect(this.#state, this.#setup), nowMs);
   }
 
@@ -279,7 +304,7 @@ export class Suspicion {
     this.#ask({ type: 'question', from: this.#setup.self, number: 0 });
   }
 
-  /** Whether it hears the leader itself. */
+  /** Answers whether this replica hears the leader. */
   answer({ from, number }: Question, nowMs: number): Answer {
     this.#catchUp();
     this.#advance(nowMs);

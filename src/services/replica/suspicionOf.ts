@@ -1,4 +1,7 @@
-/** The failure detector of one replica over the members of its epoch: what it asks, and how it stands. */
+/**
+ * Connects a replica's failure detector to the members of its epoch and to the node's election
+ * scheduler.
+ */
 import type { State } from '../../protocol/membership/state.ts';
 import type { Ballot } from '../../protocol/replication/ballot.ts';
 import type { Candidate } from './elections.ts';
@@ -9,8 +12,9 @@ import { Suspicion } from './suspicion.ts';
 const bornMs = 100;
 
 /**
- * A leader that is back before it was missed has granted a lease to anybody, and whoever is elected
- * with its vote waits that out. An election that fails for lack of it costs nothing while that lasts.
+ * A leader that restarts before it is suspected holds a startup lease, which any leader elected
+ * with its vote must wait out. While that lease lasts, withholding the vote costs nothing, even if
+ * an election fails as a result.
  */
 function burdenOf(
   { times, reaches, nodeOf }: ReplicaOptions,
@@ -30,7 +34,7 @@ export function suspicionOf(o: ReplicaOptions, state: State, candidate: Candidat
     self: id,
     members,
     candidates: storage,
-    // Its members begin together, and the first of them leads at once, if it is there.
+    // The members of a new group start together, and the first one leads at once if it is up.
     times: isNew === true ? { ...times, beginMs: bornMs } : times,
     nowMs: nowMs(),
     ask: (question) => send(peers, question),
@@ -39,7 +43,7 @@ export function suspicionOf(o: ReplicaOptions, state: State, candidate: Candidat
   });
 }
 
-/** With which ballot it stands; undefined: not now. */
+/** The ballot with which to campaign, or undefined if the replica must not campaign now. */
 export function nextBallot(
   { promised, group, epoch }: State,
   standing: ReplicaOptions['standing'] = (next) => next,

@@ -1,8 +1,10 @@
 /**
- * Where in a group's log the writes stand, by the tokens that their clients gave them: a retry that
- * carries the token of a write in the log is that write, not another one. What must hold: a token
- * is known as long as its slot is among the last `max`, whether its slot was dropped or not,
- * and all those together are no larger than `tokensBytesMax`; `forgotten` tells what is not known.
+ * Maps the idempotency tokens of a group's writes to their log slots, so that a retry is recognized
+ * instead of being written again.
+ *
+ * Invariants: A token is remembered while it is among the latest `max` and these fit in
+ * `tokensBytesMax`, even if its slot has been truncated. `forgotten` bounds the slots whose tokens
+ * may be missing.
  */
 import type { KnownCalls } from '../../protocol/replication/calls.ts';
 import type { CommandLog } from '../../protocol/replication/commandLog.ts';
@@ -13,22 +15,28 @@ import { Queue } from '../../world/queue.ts';
 import { SharedTokens } from './sharedTokens.ts';
 import { WrittenTokens } from './writtenTokens.ts';
 
-/** As a record or a message carries them: the names that clients make take 40 bytes. */
+/**
+ * The limit on the encoded table, which must fit in a record or message. A client's token takes 40
+ * bytes.
+ */
 const tokensBytesMax = 4 << 20;
-/** Of a token beside its text. */
+/** The encoding overhead of one token. */
 const tokenBytes = 4;
-/** Tokens are written in so many pages, each once it is full. */
+/** The table is encoded incrementally in this many pages, each as soon as it is full. */
 const pages = 64;
-/** More that count no more are not held. */
+/**
+ * How many stale queue entries are tolerated, beyond one per live token, before the queue is
+ * compacted.
+ */
 const staleMax = 1_024;
 
-/** Of a slot that was dropped. */
+/** An idempotency token and the slot of its write. */
 export interface TokenSlot {
   readonly token: string;
   readonly slot: number;
 }
 
-/** In the order of their slots. */
+/** The tokens must be in slot order. */
 export function writeTokens(to: ByteWriter, tokens: readonly TokenSlot[]): void {
   let last = 0;
   to.list(tokens, (each, { token, slot }) => {
@@ -49,20 +57,20 @@ export function readTokens(from: ByteReader): TokenSlot[] {
 const sizeOf = (token: string): number => tokenBytes + Buffer.byteLength(token);
 
 export class Tokens implements KnownCalls {
-  /** Those that are not shared. */
+  /** The tokens that are not shared with another group. */
   #slots = new Map<string, TokenSlot>();
   #shared = new SharedTokens();
-  /** In the order of their slots, and with them some that count no more. */
+  /** All tokens in slot order, including some stale entries. */
   readonly #order = new Queue<TokenSlot>();
   readonly #written: WrittenTokens;
   #bytes = 0;
   #forgotten = 0;
-  /** Whoever told those of dropped slots may have forgotten them up to here. */
+  /** The source of the truncated slots' tokens may itself have evicted tokens up to this slot. */
   #untold = 0;
   #log: CommandLog | undefined;
   readonly #max: number;
 
-  /** `dropped`: those of slots that the log does not hold any more. */
+  /** `dropped` lists the tokens of slots that were truncated from the log. */
   constructor(dropped: readonly TokenSlot[] = [], max = usualLimits.tokens) {
     this.#max = max;
     const pageSize = Math.ceil(max / pages);
@@ -70,17 +78,17 @@ export class Tokens implements KnownCalls {
     this.know(dropped);
   }
 
-  /** Those of slots before what the log holds; nothing of the log is known yet. */
+  /** Adds the tokens of truncated slots. Must be called before any log entries are indexed. */
   know(dropped: readonly TokenSlot[]): void {
     for (const { token, slot } of dropped) this.#note(token, slot);
     this.#shrink();
     this.#untold = Math.max(this.#untold, (dropped[0]?.slot ?? 1) - 1);
   }
 
-  /** Of the slots up to this one tokens may be forgotten. */
+  /** The tokens of the slots up to this one may have been evicted. */
   get forgotten(): number {
-    // A log that has never had too many slots has not had too many writes either, but for long tokens:
-    // nearly all the room that they have is taken then, whatever became of the log's end since.
+    // A log that never exceeded the slot limit can have had evictions only because of long tokens.
+    // Those still fill most of the byte limit, even if the end of the log has been replaced since.
     const isLong = (this.#log?.length ?? 0) > this.#max || 2 * this.#bytes > tokensBytesMax;
     return Math.max(this.#forgotten, isLong ? this.#untold : 0);
   }
@@ -93,7 +101,10 @@ export class Tokens implements KnownCalls {
     return this.#bytes;
   }
 
-  /** Follows the log; slots up to `commit` never change, and of those some may be dropped. */
+  /**
+   * Updates the table to match the log. Slots up to `commit` never change, but may have been
+   * truncated.
+   */
   follow(log: CommandLog, commit: number): void {
     const before = this.#log;
     if (before === log) return;
@@ -122,7 +133,8 @@ export class Tokens implements KnownCalls {
     this.#own(token);
     const { size } = this.#slots;
     this.#slots.set(token, noted);
-    // Looking for it first costs as much again, and nearly all are new.
+    // Compare sizes to detect a new token. A lookup first would double the cost, and nearly all are
+    // new.
     if (this.#slots.size > size) this.#bytes += sizeOf(token);
     else this.#written.clear();
     this.#order.add(noted);
@@ -141,7 +153,10 @@ export class Tokens implements KnownCalls {
 
   readonly #counts = (noted: TokenSlot): boolean => this.#find(noted.token) === noted;
 
-  /** It is about to change. Shared ones are of chosen slots, so that this hardly ever has to copy them. */
+  /**
+   * Copy on write: unshares the table before a shared token changes. This is rare, because shared
+   * tokens belong to chosen slots.
+   */
   #own(token: string): void {
     if (this.#shared.get(token) === undefined) return;
     this.#slots = new Map(this.through(Infinity).map((each) => [each.token, each]));
@@ -172,7 +187,10 @@ export class Tokens implements KnownCalls {
     return this.#find(token)?.slot;
   }
 
-  /** For a child that splits off at a chosen slot: those up to there, of which none is looked at. */
+  /**
+   * Creates the table for the child of a split at the chosen slot `last`. The tokens up to that
+   * slot are shared, not copied.
+   */
   fork(last: number): Tokens {
     const child = new Tokens([], this.#max);
     const later = new Map<string, TokenSlot>();
@@ -198,12 +216,12 @@ export class Tokens implements KnownCalls {
     return child;
   }
 
-  /** The same as `through` gives, as `writeTokens` writes it. */
+  /** The result of `through`, encoded as by `writeTokens`. */
   writtenThrough(last: number): Buffer {
     return this.#written.through(last);
   }
 
-  /** Those of the slots up to one, which do not stand in the log any more or soon. */
+  /** The tokens of the slots up to `last`, which have been or will soon be truncated. */
   through(last: number): TokenSlot[] {
     const found: TokenSlot[] = [];
     for (const each of this.#order) {

@@ -1,56 +1,59 @@
 /**
- * Tokens as an image carries them, written as they come: an image that writes 100,000 of them anew takes
- * 50 ms of a turn, in which nobody is answered. What must hold: the bytes are those that `writeTokens`
- * of tokens.ts makes of the same tokens.
+ * Encodes the deduplication table incrementally, for checkpoints. Encoding 100,000 idempotency
+ * tokens at once would block the event loop for 50 ms.
+ *
+ * Invariant: The bytes equal those that `writeTokens` produces for the same tokens.
  */
 import { ByteWriter } from '../../world/bytes.ts';
 import type { Queue } from '../../world/queue.ts';
 import type { TokenSlot } from './tokens.ts';
 
-/** Tokens that follow one another, without the step to the first one's slot. */
+/** Consecutive encoded tokens, without the slot delta that precedes the first one. */
 interface Page {
   readonly first: number;
   readonly last: number;
   readonly count: number;
   readonly bytes: Uint8Array;
-  /** Where it begins in the queue, and where the next one does. */
+  /** The queue positions at which this page and the next one start. */
   readonly from: number;
   readonly to: number;
 }
 
 interface WrittenTokensOptions {
-  /** Those that count are in the order of their slots. */
+  /** The table's queue, in which the live tokens are in slot order. */
   readonly noted: Queue<TokenSlot>;
-  readonly counts: (noted: TokenSlot) => boolean;
-  /** So many places of the queue are a page. */
+  readonly counts: (entry: TokenSlot) => boolean;
+  /** The number of queue positions per page. */
   readonly pageSize: number;
 }
 
 export class WrittenTokens {
   readonly #o: WrittenTokensOptions;
-  /** Whole ones, which follow one another. */
+  /** Consecutive full pages. */
   #pages: Page[] = [];
 
   constructor(o: WrittenTokensOptions) {
     this.#o = o;
   }
 
-  /** The last slot that is written. */
+  /** The last slot that has been encoded. */
   get last(): number {
     return this.#pages.at(-1)?.last ?? 0;
   }
 
-  /** What is written is not so any more. */
+  /** Discards all pages, because an encoded token has changed. */
   clear(): void {
     this.#pages = [];
   }
 
-  /** Of a queue that is a copy of the other's, up to a place. */
+  /** Shares the pages of `other`, whose queue was copied up to position `end`. */
   copy(other: WrittenTokens, end: number): void {
     this.#pages = other.#pages.filter(({ to }) => to <= end);
   }
 
-  /** Writes the next page, once it is full and of slots up to one that do not change. */
+  /**
+   * Encodes the next page, if it is full and has no slots after `last`, the last immutable slot.
+   */
   advance(last: number): void {
     const { noted, pageSize } = this.#o;
     const from = Math.max(noted.start, this.#pages.at(-1)?.to ?? 0);
@@ -58,17 +61,17 @@ export class WrittenTokens {
     if (to > noted.start + noted.length || noted.at(to - 1)!.slot > last) return;
     const page = this.#write(from, to, Infinity);
     if (page.last > last) return;
-    // In a page of those that another leader replaced nobody counts.
+    // A page has no live tokens if another leader replaced all its slots.
     const written = { ...page, last: Math.max(page.last, this.last) };
     this.#pages = this.#pages.filter((each) => each.from >= noted.start);
     this.#pages.push(written);
   }
 
-  /** All of the slots up to one. */
+  /** Returns the encoding of all tokens up to slot `last`. */
   through(last: number): Buffer {
     const { noted } = this.#o;
     const whole = this.#pages.filter((page) => page.from >= noted.start && page.last <= last);
-    // Of the first page some may be forgotten, and the last one is not full yet.
+    // Encode both ends again: the first page may be partly evicted, and the last is not full yet.
     const forgotten = this.#write(noted.start, whole[0]?.from ?? noted.start, last);
     const rest = this.#write(whole.at(-1)?.to ?? noted.start, Infinity, last);
     const pages = [forgotten, ...whole, rest].filter(({ count }) => count > 0);
@@ -81,7 +84,7 @@ export class WrittenTokens {
     return all.take();
   }
 
-  /** Those of places in the queue, up to a slot. */
+  /** Encodes the tokens between two queue positions, up to slot `last`. */
   #write(from: number, to: number, last: number): Page {
     const { noted, counts } = this.#o;
     const written = new ByteWriter();

@@ -1,7 +1,9 @@
 /**
  * Retains the log for a storage replica that a log replica has replaced, so that its node can catch
- * up from the items it has when it returns. What must hold: the retained log is bounded in time and
- * size, and nothing is retained for long for a node that is reachable.
+ * up from its existing items when it returns.
+ *
+ * Invariants: The retained log is bounded in time and size. Retention ends soon after the node
+ * becomes reachable.
  */
 import type { State } from '../../../protocol/membership/state.ts';
 import { sizeOf } from '../commandCodec.ts';
@@ -9,9 +11,12 @@ import type { Limits } from '../limits.ts';
 
 /** How long a node may take to restart before its items are copied to another node. */
 export const returnMs = 120_000;
-/** Time for the healer to notice a node that has returned. Its copy then holds the log itself. */
+/**
+ * Time for the healer to notice that the node has returned. The node's catch-up then retains the
+ * log.
+ */
 const resumeMs = 10_000;
-/** The retained log is at most this many times the size at which a log is cut. */
+/** The retained log is at most this many times the truncation threshold. */
 export const cutsRetained = 16;
 
 export interface AbsenceOptions {
@@ -23,7 +28,7 @@ export interface AbsenceOptions {
   readonly kept: number;
 }
 
-/** The storage replica of one epoch that a log replica replaces in the next, if there is one. */
+/** Returns the storage replica that a log replica replaces in the next epoch, if there is one. */
 export function replacedByLog(
   before: Pick<State['group'], 'storage'>,
   after: Pick<State['group'], 'members' | 'storage'>,
@@ -46,7 +51,7 @@ export class Absence {
     this.#measured = o.state().commit;
   }
 
-  /** The slots after this one are retained; Infinity once none are. */
+  /** The slots after this one must be retained. Infinity once retention has ended. */
   get held(): number {
     this.#isOver ||= this.#hasExpired() || this.#isTooLong();
     return this.#isOver ? Infinity : this.#o.kept;

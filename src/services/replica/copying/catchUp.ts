@@ -1,9 +1,12 @@
 /**
- * How a replica comes by the log of an epoch that it is not in yet: it asks for what is chosen,
- * piece by piece, and enters when it has all of it. Where the others have dropped what it lacks, it
- * takes up behind that: a log replica at once, a storage replica with their items. What must hold:
- * only slots that the sender knows to be chosen are copied, so that a copy never has to be taken
- * back; a replica takes part in an epoch only through `install` and `copy` of src/protocol/membership.
+ * Catches a replica up with an epoch that it has not entered yet. The replica requests the chosen
+ * log in chunks, and enters the epoch once it has all of it. If the source has truncated the
+ * missing slots, a log replica skips them, and a storage replica first copies a snapshot of the
+ * items.
+ *
+ * Invariants:
+ * - Only slots that the sender knows to be chosen are copied, so a copy is never rolled back.
+ * - A replica enters an epoch only through the Install and Copy actions of src/protocol/membership.
  */
 import type { Command } from '../../../protocol/replication/commandLog.ts';
 import type { EpochMessage, Opening, State } from '../../../protocol/membership/state.ts';
@@ -22,31 +25,32 @@ import type {
 import type { TokenSlot } from '../tokens.ts';
 import type { Turns } from './turns.ts';
 
-/** A copy goes over the wire, and into the log, in pieces of about this size. */
+/** The log is sent and persisted in chunks of about this size. */
 const pieceBytes = 1 << 20;
-/** Between two questions that came to nothing. */
+/** The delay before an unanswered request is repeated. */
 const askMs = 50;
-/** What a copier that was heard may still ask for is kept for so long. */
+/** After a peer's request, the slots that it may still need are retained for this long. */
 const holdMs = 10_000;
-/** A source that is silent for so long is given up for the one that was named since. */
+/** A source that is silent for this long may be replaced by a newly suggested one. */
 const silentMs = 3_000;
 
 interface CatchUpOptions {
   readonly state: () => State;
   readonly nowMs: () => number;
   readonly sendTo: (node: string, message: GroupMessage) => void;
-  /** Writes down what a replica that waits has copied. */
+  /** Persists the entries that a replica has copied while it waits to become a member. */
   readonly keep: (start: number, entries: readonly Command[]) => void;
-  /** Takes up behind a copy: what comes before it is not needed here. */
+  /** Restarts the log after `slot`. This replica does not need the earlier slots. */
   readonly takeUp: (slot: number, from: Opening, tokens: readonly TokenSlot[]) => void;
+  /** The entries that were copied before the last restart. */
   readonly copied: readonly Command[];
-  /** Of the copies of items that this node makes. */
+  /** Limits the number of snapshots that this node receives at once. */
   readonly turns: Turns;
-  /** Where a replica that waits puts what it copies; undefined where it keeps the log alone. */
+  /** Where a future storage replica applies what it copies. Undefined for a log replica. */
   readonly items: Items | undefined;
 }
 
-/** What a replica knows to be chosen: `entries` follow `base`, and its items cover the slots up to `base`. */
+/** A replica's chosen log. Its items cover the slots up to `base`, and `entries` follow. */
 export interface ChosenLog extends Copied {
   readonly entries: readonly Command[];
 }
@@ -56,7 +60,7 @@ interface Hold {
   readonly untilMs: number;
 }
 
-/** The last slot of the piece that follows `start`. */
+/** Returns the last slot of the chunk that follows `start`. */
 function pieceEnd(start: number, end: number, at: (slot: number) => Command): number {
   let last = start;
   for (let bytes = 0; last < end && bytes < pieceBytes; last += 1) bytes += sizeOf(at(last + 1));
@@ -65,15 +69,15 @@ function pieceEnd(start: number, end: number, at: (slot: number) => Command): nu
 
 export class CatchUp {
   readonly #o: CatchUpOptions;
-  /** The slot before the first entry of the copy. */
+  /** The slot before the first copied entry. */
   #start: number;
   #entries: Command[];
   #askedMs = -Infinity;
-  /** When it last asked somebody whom it heard to know of more. */
+  /** When a request was last sent to a peer that was seen to be ahead. */
   #toldMs = -Infinity;
   #source: string | undefined;
   #heardMs = -Infinity;
-  /** Of an epoch that others are in. */
+  /** True while other replicas are known to be ahead of this one. */
   #behind = false;
   #itemsCopy: ItemsCopy | undefined;
   readonly #holds = new Map<string, Hold>();
@@ -84,34 +88,34 @@ export class CatchUp {
     this.#entries = [...o.copied];
   }
 
-  /** The slots that this replica knows to be chosen, and holds. */
+  /** The number of slots that this replica holds and knows to be chosen. */
   get have(): number {
     return Math.max(this.#o.state().commit, this.#start + this.#entries.length);
   }
 
-  /** As much of it as the items of this replica bear out. */
+  /** Like `have`, but 0 while the items are missing. */
   get copied(): number {
     return this.#lacksItems ? 0 : this.have;
   }
 
-  /** Of the copy of items that is being made. */
+  /** The number of chunks received of the snapshot that is being copied. */
   get pieces(): number {
     return this.#itemsCopy?.pieces ?? 0;
   }
 
-  /** The items are being copied, or a copy that came to nothing has taken their place. */
+  /** True while a snapshot is being copied, or after a failed copy has discarded the items. */
   get #lacksItems(): boolean {
     const { items, state } = this.#o;
     if (items === undefined || state().epoch > 0) return false;
     return this.#itemsCopy !== undefined || items.applied < this.have;
   }
 
-  /** What a replica that waits has of the log, after what it took up. */
+  /** The entries that a future member has copied, after any slots that it skipped. */
   get entries(): readonly Command[] {
     return this.#entries;
   }
 
-  /** Copies the log from this node, though it is not a member yet. */
+  /** Suggests a node from which to copy the log before this replica becomes a member. */
   follow(source: string): void {
     this.#itemsCopy?.couldAsk(source);
     const silent = this.#o.nowMs() - this.#heardMs > silentMs;
@@ -123,7 +127,7 @@ export class CatchUp {
   /** Starts from the chosen log of its predecessor on this node, whose items are still in the store. */
   inherit({ base, from, tokens, entries }: ChosenLog): void {
     if (base > 0) this.#takenUp(base, from, tokens);
-    // The whole log may be larger than a record can be.
+    // The whole log may exceed the maximum record size, so persist it in chunks.
     for (let start = 0; start < entries.length;) {
       const end = pieceEnd(start, entries.length, (slot) => entries[slot - 1]!);
       this.#append(entries.slice(start, end));
@@ -140,8 +144,8 @@ export class CatchUp {
   }
 
   /**
-   * Somebody on this node knows of more. Questions to a source that is silent do not keep it from being
-   * asked: its group may have no leader until this replica is there.
+   * Called when a replica on `node` is seen to be ahead. Retries to a silent source must not delay
+   * asking that node, because its group may be unable to elect a leader without this replica.
    */
   behind(node: string): void {
     this.#behind = true;
@@ -162,8 +166,9 @@ export class CatchUp {
   }
 
   /**
-   * The next piece of what is chosen, or where to take up instead; undefined: the asker has it all.
-   * What it will ask for next stays.
+   * Answers a peer with the next chunk of the chosen log, or with the slot to skip to if that chunk
+   * was truncated. Returns undefined if the peer is up to date. Retains the slots that the peer
+   * will request next.
    */
   answer({ have }: CopyAsk, node: string): CopyMessage | TakeUpMessage | undefined {
     const { log, commit, opened, epoch, group } = this.#o.state();
@@ -179,7 +184,7 @@ export class CatchUp {
     return { type: 'copy', start: have, entries: log.slice(have + 1, last) };
   }
 
-  /** Slots after this one are still being copied from here. */
+  /** The slots after this one must be retained, because peers are still copying them. */
   get held(): number {
     let least = Infinity;
     const nowMs = this.#o.nowMs();
@@ -190,7 +195,7 @@ export class CatchUp {
     return least;
   }
 
-  /** How far a copier on this node told that it knows the log to be chosen; 0: it did not. */
+  /** The chosen prefix that the replica on `node` last reported while copying, or 0 if none. */
   heldBy(node: string): number {
     return this.#holds.get(node)?.slot ?? 0;
   }
@@ -224,7 +229,7 @@ export class CatchUp {
     }
   }
 
-  /** The source has dropped what this replica lacks. */
+  /** Handles the reply that the source has truncated the slots that this replica lacks. */
   #receiveTakeUp({ slot, from }: TakeUpMessage, node: string): void {
     if (!this.#behind || this.#o.state().epoch > 0 || slot <= this.have) return;
     this.#heardMs = this.#o.nowMs();
@@ -249,7 +254,7 @@ export class CatchUp {
   #itemsCopied(copied: Copied | undefined, node: string): void {
     this.#itemsCopy = undefined;
     if (copied === undefined || this.#o.state().epoch > 0) {
-      // Whoever is named or heard next is asked for the items, not this one again.
+      // Forget this source, so that the next node suggested or heard from is asked for the items.
       if (this.#lacksItems) this.#source = undefined;
       return;
     }
@@ -265,7 +270,10 @@ export class CatchUp {
     this.#o.takeUp(slot, from, tokens);
   }
 
-  /** What brings the log, with the part of it that was copied; undefined: some is missing. */
+  /**
+   * Prepends the copied entries to a message that carries the end of the log. Returns undefined if
+   * a gap remains.
+   */
   completed<M extends EpochMessage | Join>(message: M): M | undefined {
     const { commit } = this.#o.state();
     if (this.#lacksItems) return undefined;
@@ -275,7 +283,7 @@ export class CatchUp {
     return { ...message, start: commit, entries: [...copied, ...message.entries] };
   }
 
-  /** The log holds what was copied. */
+  /** Discards the copied entries once they are in the replica's log. */
   taken(): void {
     this.#start = 0;
     this.#entries = [];
@@ -287,7 +295,7 @@ export class CatchUp {
     this.#source = undefined;
   }
 
-  /** Settled when nothing is copied any more. */
+  /** Aborts any snapshot copy, and resolves once it has stopped. */
   async end(): Promise<void> {
     await this.#itemsCopy?.end();
   }

@@ -1,10 +1,15 @@
 /**
- * How a replica that is to become a storage replica comes by the items of its group: piece by piece
- * from another node, all of one slot, the next on its way while others are written. What must hold:
- * nothing counts before all of it is there; a copy whose source is gone, or begins another, ends,
- * and nothing of it is left; one that is merely slow goes on, and is asked for no piece so often that
- * the answers hold up what follows. `aheadMax` pieces wait to be written at most, and nothing is asked
- * for before the copy has its turn on this node.
+ * Receives a snapshot of a group's items from another node, for a replica that will become a
+ * storage replica. All chunks reflect the same slot, and the next chunk is requested while earlier
+ * ones are being written.
+ *
+ * Invariants:
+ * - The snapshot takes effect only once it is complete.
+ * - If the source disappears or starts a different snapshot, the copy is aborted and discarded.
+ * - A slow copy continues, and retries back off so that duplicate replies do not delay later
+ *   chunks.
+ * - At most `aheadMax` chunks wait to be written.
+ * - Nothing is requested before the copy has acquired its permit on this node.
  */
 import type { Opening } from '../../../protocol/membership/state.ts';
 import type { Item } from '../../../storage/items/itemSnapshot.ts';
@@ -14,34 +19,34 @@ import type { TokenSlot } from '../tokens.ts';
 import type { Turn } from './turns.ts';
 
 /**
- * After so long without an answer a piece is asked for again, and after twice that once more; a copy
- * ends when so many questions about one piece came to nothing: what this node's own stalls take is
- * no silence of its source.
+ * The initial timeout for a chunk, which doubles with each retry. The copy is aborted after a
+ * number of attempts instead of a total time, so that a stall of this node is not mistaken for a
+ * silent source.
  */
 const askMs = 500;
 const askMsMax = 4_000;
 const asksMax = 6;
-/** As many, where another node that has the items is heard meanwhile. */
+/** The attempt limit if another node that has the items is known to be reachable. */
 const asksBesideMax = 3;
-/** Pieces that are here and not written yet. */
+/** The maximum number of chunks that have been received but not yet written. */
 const aheadMax = 2;
 
 interface ItemsCopyOptions {
   readonly node: string;
-  /** Among the copies that this node makes. */
+  /** This copy's permit among the snapshots that this node receives. */
   readonly turn: Turn;
   readonly nowMs: () => number;
   readonly sendTo: (node: string, message: ItemsAsk) => void;
-  /** Puts items in the place of what is here, at a slot. */
+  /** Replaces the local items with a snapshot taken at `slot`. */
   readonly install: (slot: number, items: AsyncIterable<Item>) => Promise<void>;
-  /** Told once: where the copy is, or undefined where it failed. */
+  /** Called once, with the snapshot's metadata, or with undefined if the copy failed. */
   readonly done: (copied: Copied | undefined) => void;
 }
 
 export interface Copied {
-  /** The log is to follow from here on. */
+  /** The log continues after this slot. */
   readonly base: number;
-  /** The epoch that its source was in then. */
+  /** The source's epoch when it took the snapshot. */
   readonly from: Opening;
   readonly tokens: readonly TokenSlot[];
 }
@@ -53,7 +58,7 @@ class CopyEnded extends Error {
 export class ItemsCopy {
   readonly #o: ItemsCopyOptions;
   #copy = 0;
-  /** What the next piece follows. */
+  /** The last key received. The next chunk starts after it. */
   #after: string | null = null;
   #asked = false;
   #askedMs = 0;
@@ -64,7 +69,7 @@ export class ItemsCopy {
   #whole = false;
   #ended = false;
   #installing: Promise<void> | undefined;
-  /** Takes the next piece, while the writing waits for one. */
+  /** Set while the writer is waiting for the next chunk. */
   #take: { done: (piece: ItemsMessage) => void; failed: (error: Error) => void } | undefined;
 
   constructor(o: ItemsCopyOptions) {
@@ -76,7 +81,7 @@ export class ItemsCopy {
     return this.#o.node;
   }
 
-  /** Those that have come. */
+  /** The number of chunks received. */
   get pieces(): number {
     return this.#pieces;
   }
@@ -92,7 +97,7 @@ export class ItemsCopy {
     if (this.#ended || this.#whole || node !== this.#o.node) return;
     const { copy, after } = message;
     const another = this.#copy !== 0 && copy !== this.#copy;
-    // Asked for twice.
+    // Ignore a duplicate reply.
     if (!another && (!this.#asked || after !== this.#after)) return;
     if (sumOf(message.items) !== message.sum) return;
     if (another) this.#endSoon();
@@ -111,7 +116,9 @@ export class ItemsCopy {
     this.#taken();
   }
 
-  /** Hands over what is waited for, and asks for what there is room for. */
+  /**
+   * Passes a chunk to the writer if it is waiting, and requests another if the buffer has space.
+   */
   #taken(): void {
     const piece = this.#take === undefined ? undefined : this.#ahead.shift();
     if (piece !== undefined) {
@@ -151,7 +158,7 @@ export class ItemsCopy {
     }
   }
 
-  /** The piece after one whose items are written. */
+  /** Resolves to the next chunk. Called once the previous chunk has been written. */
   #next(): Promise<ItemsMessage> {
     if (this.#ended) return Promise.reject(new CopyEnded('the copy has ended'));
     return new Promise((done, failed) => {
@@ -171,17 +178,19 @@ export class ItemsCopy {
     this.#ask();
   }
 
-  /** That node has the items too, and is there. */
+  /**
+   * Reports that `node` is reachable and also has the items. A stalled copy is then aborted early.
+   */
   couldAsk(node: string): void {
     if (node !== this.#o.node && this.#asks > asksBesideMax) this.#endSoon();
   }
 
-  /** Whoever waits for the copy is told by what it settles with, not from here. */
+  /** Aborts without waiting. The completion callback reports the outcome. */
   #endSoon(): void {
     this.end().catch(() => undefined);
   }
 
-  /** Settled when nothing of it is written any more. */
+  /** Aborts the copy, and resolves once its writes have stopped. */
   async end(): Promise<void> {
     if (!this.#ended) {
       this.#ended = true;

@@ -1,10 +1,12 @@
 /**
- * Gives a group's items to replicas on other nodes that are to become storage replicas, piece by
- * piece, each read while the one before is on its way. What must hold: all pieces of a copy are of
- * one slot, however much is applied meanwhile; who asks twice for one piece gets that one twice, and
- * its copy goes on; of each copier two pieces stand in memory at most, and a copier for whom this
- * node has no turn waits; one that is not heard for `idleMs` is forgotten, and what was held for it
- * is let go.
+ * Sends snapshots of a group's items to future storage replicas on other nodes. Each chunk is read
+ * while the previous one is in transit.
+ *
+ * Invariants:
+ * - All chunks of a copy reflect the same slot, however much is applied in the meantime.
+ * - A repeated request gets the same chunk again, and the copy continues.
+ * - At most two chunks per receiver are in memory, and a receiver waits until a permit is free.
+ * - A receiver that is silent for `idleMs` is dropped, and its resources are released.
  */
 import { crc32 } from 'node:zlib';
 import type { Opening, State } from '../../../protocol/membership/state.ts';
@@ -15,28 +17,31 @@ import { openingOf } from '../replicaRecords.ts';
 import type { Tokens, TokenSlot } from '../tokens.ts';
 import type { Turn, Turns } from './turns.ts';
 
-/** A piece has this much, and one item more at most. */
+/** A chunk exceeds this size by at most one item. */
 const pieceBytes = 1 << 20;
-/** Longer than a copier on a slow disk takes to write what it has, and asks for nothing. */
+/** Longer than a receiver with a slow disk may spend writing its chunks between two requests. */
 const idleMs = 30_000;
-/** One that waits asks again sooner, or has turned to another node. */
+/**
+ * A queued receiver repeats its request within this time, unless it has switched to another node.
+ */
 const waitMs = 10_000;
-/** Replicas of one group that copy at a time, or wait to. */
+/** The maximum number of active and queued receivers for one group. */
 const copiersMax = 4;
 
 interface ItemsSourceOptions {
   readonly nowMs: () => number;
-  /** The group as it is now. */
+  /** Opens a snapshot of the group's current items. */
   readonly snapshot: () => ItemSnapshot;
-  /** What comes with the items: the epoch, where the log begins, and the tokens before that. */
+  /** Returns the metadata that is sent with the items. */
   readonly beside: () => Beside;
   readonly sendTo: (node: string, message: ItemsMessage) => void;
-  /** Of the copies that this node serves. */
+  /** Limits the number of snapshots that this node sends at once. */
   readonly turns: Turns;
-  /** What is here cannot be read, and none of it was sent. */
+  /** Called if the local items cannot be read. The unreadable data is never sent. */
   readonly failed: (error: unknown) => void;
 }
 
+/** Sent with a snapshot: the sender's epoch, its log base, and the idempotency tokens up to it. */
 export interface Beside {
   readonly from: Opening;
   readonly base: number;
@@ -55,23 +60,26 @@ interface Copied extends Beside {
 
 interface Copier extends Copied {
   readonly turn: Turn;
-  /** Others have its turn: it has been given all, and its slots are held for it alone. */
+  /**
+   * True once the snapshot and permit are released. Only the log is still retained for the
+   * receiver.
+   */
   over: boolean;
   closed: Promise<void> | undefined;
   readonly pieces: AsyncGenerator<ItemsMessage, undefined>;
   heardMs: number;
-  /** Given last: it may be lost on the way, and is asked for again then. */
+  /** The last chunk sent, which is resent if the receiver requests it again. */
   given: ItemsMessage | undefined;
-  /** Follows it, and is read before it is asked for. */
+  /** The next chunk, read ahead of its request. */
   ahead: ItemsMessage | undefined;
   reading: boolean;
-  /** The copier waits for what is being read. */
+  /** Whether the receiver has already requested the chunk that is being read. */
   awaited: boolean;
 }
 
 type Piece = { readonly key: string; readonly value: string }[];
 
-/** What makes a damaged piece show, whoever damaged it. */
+/** The end-to-end checksum of a chunk, which detects corruption anywhere on its way. */
 export function sumOf(items: Readonly<Piece>): number {
   let sum = 0;
   for (const { key, value } of items) sum = crc32(value, crc32(`${key.length} ${key}`, sum));
@@ -81,7 +89,7 @@ export function sumOf(items: Readonly<Piece>): number {
 const textOf = (bytes: Uint8Array): string =>
   Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString();
 
-/** The key that the piece behind this one follows. */
+/** The key after which the next chunk starts. */
 const endOf = ({ items, after }: ItemsMessage): string | null => items.at(-1)?.key ?? after;
 
 async function* piecesOf(copied: Copied): AsyncGenerator<ItemsMessage, undefined> {
@@ -116,7 +124,7 @@ export class ItemsSource {
   readonly #o: ItemsSourceOptions;
   readonly #copiers = new Map<string, Copier>();
   readonly #waiting = new Map<string, Waiting>();
-  /** Another process counts from another number: a copy is never taken for one of an earlier run. */
+  /** Copy IDs start at a random number, so that they differ from those of an earlier process. */
   #copies = randomBelow(2 ** 32);
 
   constructor(o: ItemsSourceOptions) {
@@ -128,7 +136,7 @@ export class ItemsSource {
     if (copier === undefined) return;
     copier.heardMs = this.#o.nowMs();
     const { given } = copier;
-    // A copier that knows another copy hears that there is none any more, and begins again.
+    // A receiver with a stale copy ID gets the first chunk, sees the new ID, and starts over.
     const after = copier.copy === ask.copy ? ask.after : null;
     if (given !== undefined && given.after === after) this.#o.sendTo(node, given);
     else if (given === undefined || endOf(given) === after) {
@@ -138,12 +146,16 @@ export class ItemsSource {
     }
   }
 
-  /** The copy that is meant: one that knows of none is given the first piece until it asks on. */
+  /**
+   * Finds the transfer that a request refers to, or queues a new one. Copy ID 0 refers to the
+   * current transfer as long as only its first chunk has been requested.
+   */
   #copierOf({ copy }: ItemsAsk, node: string): Copier | undefined {
     const copier = this.#copiers.get(node);
     if (copier !== undefined && !copier.over) {
       const first = copier.given === undefined || copier.given.after === null;
-      // After one that the log has left behind another one begins, or it would never end.
+      // If the log was truncated past this snapshot, start a new one, or the receiver would never
+      // catch up.
       const isBegun = copy === 0 && first && copier.base >= this.#o.beside().base;
       if (copier.copy === copy || isBegun) return copier;
       this.#forget(node, copier);
@@ -152,7 +164,7 @@ export class ItemsSource {
     return undefined;
   }
 
-  /** Who asks again keeps its place. */
+  /** Queues a receiver for a permit. A repeated request keeps its position in the queue. */
   #wait(node: string): void {
     const heardMs = this.#o.nowMs();
     const waiting = this.#waiting.get(node);
@@ -198,7 +210,7 @@ export class ItemsSource {
         copier.ahead = value;
         if (copier.awaited && this.#copiers.get(node) === copier) this.#give(node, copier);
       },
-      // What cannot be read is not sent: the copier turns to another node, in the end.
+      // Send nothing after a read error. The receiver eventually switches to another node.
       (error: unknown) => {
         const known = this.#copiers.get(node) === copier;
         this.#forget(node, copier);
@@ -215,7 +227,8 @@ export class ItemsSource {
     copier.awaited = false;
     this.#o.sendTo(node, ahead);
     if (!ahead.last) this.#read(node, copier);
-    // It may have to be given once more; where it cannot be, the copy begins again.
+    // The last chunk may need resending, so keep it until the permit is preempted. After that, a
+    // receiver that lost it must start over.
     else this.#closed(copier, () => copier.turn.offer(() => this.#release(copier)));
   }
 
@@ -225,12 +238,12 @@ export class ItemsSource {
     this.#closed(copier, () => copier.turn.leave());
   }
 
-  /** Closing never fails: what cannot be closed is let go. */
+  /** Closes the transfer and then runs the callback. Errors on closing are ignored. */
   #closed(copier: Copier, then: () => void): void {
     this.#close(copier).then(then, then);
   }
 
-  /** Settled when nothing is read any more, and the snapshot is let go. */
+  /** Resolves once reading has stopped and the snapshot is closed. */
   #close(copier: Copier): Promise<void> {
     const close = (): Promise<void> => copier.snapshot.close();
     copier.closed ??= copier.pieces
@@ -250,7 +263,7 @@ export class ItemsSource {
     turn.leave();
   }
 
-  /** Nobody copies from here, or waits to. */
+  /** True if there are no active or queued receivers. */
   get isIdle(): boolean {
     return this.#copiers.size === 0 && this.#waiting.size === 0;
   }
@@ -266,7 +279,7 @@ export class ItemsSource {
     }
   }
 
-  /** What follows this slot in the log will be asked for when the items are there. */
+  /** The slots after this one must be retained: receivers will request them after the items. */
   get held(): number {
     return Math.min(...[...this.#copiers.values()].map(({ base }) => base));
   }

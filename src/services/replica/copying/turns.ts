@@ -1,14 +1,18 @@
 /**
- * Work of many groups on one node of which so much may run at once; the rest waits, and begins in the
- * order in which it came. What must hold: `atOnceMax` run at most; what waits begins as soon as one
- * that runs leaves, or one whose turn is for the taking.
+ * A FIFO semaphore that limits how many snapshot copies run at once across the groups of a node.
+ *
+ * Invariants: The number of permits held never exceeds the limit. A waiter starts as soon as a
+ * permit is released or becomes preemptible.
  */
 export interface Turn {
-  /** Begins when there is room, at once if there is. */
+  /** Calls `run` once the permit is acquired, synchronously if one is free. */
   begin(run: () => void): void;
-  /** It still has a use for its turn, but not when others wait: then it is taken, and told so. */
+  /**
+   * Keeps the permit only until another copy needs it. The permit is then revoked, and the callback
+   * is called.
+   */
   offer(taken: () => void): void;
-  /** It has ended, or waits no more. */
+  /** Releases the permit, or stops waiting for it. */
   leave(): void;
 }
 
@@ -20,14 +24,19 @@ interface Held {
 export class Turns {
   readonly #atOnceMax: number;
   readonly #running = new Set<Held>();
-  /** Its owners are bounded: one a copy, of which a group makes one and serves a few. */
+  /**
+   * Bounded by the callers: there is one entry per copy, and a group receives one copy and sends
+   * only a few.
+   */
   readonly #waiting = new Set<Held>();
 
   constructor(atOnceMax: number) {
     this.#atOnceMax = atOnceMax;
   }
 
-  /** Those whose turn is for the taking have done their work. */
+  /**
+   * The number of active copies. Holders of preemptible permits have finished, and are not counted.
+   */
   get running(): number {
     return [...this.#running].filter(({ taken }) => taken === undefined).length;
   }
