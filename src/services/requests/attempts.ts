@@ -1,7 +1,8 @@
 /**
- * What came of an operation at each node it was tried at, for who asked: where nobody served it, the
- * error names every address and why. What must hold: nothing is noted of an operation that succeeds
- * at once.
+ * Records the outcome of an operation at each node that was tried, so that a final error can list
+ * every address and why it failed.
+ *
+ * Invariant: Nothing is recorded for an operation that succeeds on its first attempt.
  */
 import { droppedLine } from './knownNodes.ts';
 import type { Answer, NodeLink } from './nodeLink.ts';
@@ -9,7 +10,7 @@ import type { Request } from './requestCodec.ts';
 
 type Failed = Exclude<Answer, string>['status'] | Extract<Answer, string>;
 
-/** The status of an answer, or that none came. */
+/** The status of a response, or the reason why there was none. */
 export const outcomeOf = (answer: Answer): Failed =>
   typeof answer === 'string' ? answer : answer.status;
 
@@ -28,7 +29,7 @@ export class Attempts {
 
   note(link: NodeLink, answer: Answer): void {
     const outcome = outcomeOf(answer);
-    // With a leader comes where it is.
+    // If the response names a leader, its value is that leader's address, not an explanation.
     const told = typeof answer === 'string' || answer.leader !== '' ? null : answer.value;
     this.#isDropped ||= outcome === 'noGroup' && told?.endsWith(droppedLine) === true;
     this.#outcomes.set(link, {
@@ -37,7 +38,7 @@ export class Attempts {
     });
   }
 
-  /** What the node itself says of it. */
+  /** Describes a failure using the node's own explanation, if it gave one. */
   #whyTold(outcome: Failed, told: string | null): string | undefined {
     if (told === null) return undefined;
     if (outcome === 'refused')
@@ -56,7 +57,10 @@ export class Attempts {
     return link.trouble;
   }
 
-  /** The other region that the nodes are of: all were tried, and none is of this one. */
+  /**
+   * The name of the nodes' region, if all were tried and every reachable one belongs to another
+   * region.
+   */
   get otherRegion(): string | undefined {
     const all = [...this.#outcomes];
     const foreign = all.find(([, { outcome }]) => outcome === 'refused');
@@ -66,8 +70,8 @@ export class Attempts {
   }
 
   /**
-   * No node has anything of the group. One that is silent may have its last copy, also where it is leaving: it is
-   * done without only where another one was told to drop the group.
+   * Whether no node has a replica of the group. A silent node, even one that is leaving, may hold
+   * the last copy, so it is ignored only if another node reports that the group was dropped.
    */
   get isGone(): boolean {
     const all = [...this.#outcomes.values()];
@@ -77,12 +81,15 @@ export class Attempts {
     );
   }
 
-  /** A node was told to drop it. Without that it may come again: a crash can take a child until its parent splits anew. */
+  /**
+   * Whether the group was also explicitly dropped. Otherwise it may reappear: a crash can remove a
+   * child group until its parent redoes the split.
+   */
   get isGoneForGood(): boolean {
     return this.#isDropped && this.isGone;
   }
 
-  /** Every address, with what it answered last. */
+  /** Lists every address with its last outcome. */
   get text(): string {
     const each = this.#links.map((link) => {
       const { host, port } = link.address;
@@ -92,7 +99,7 @@ export class Attempts {
     return each.join('; ');
   }
 
-  /** No node has ever answered anything: whatever is there may be something else. */
+  /** Whether no node has responded at all, which suggests wrong addresses. */
   get isSilent(): boolean {
     return [...this.#outcomes.values()].every(({ outcome }) => silent.includes(outcome));
   }

@@ -1,17 +1,21 @@
-/** One operation of a client, as it goes from node to node until one answers. */
+/**
+ * A client operation that is retried at one node after another, and the timeout of each attempt.
+ */
 import type { Toll } from '../admission/toll.ts';
 import { answerMs } from './nodeLink.ts';
 import type { Answer, NodeLink } from './nodeLink.ts';
 import type { Request } from './requestCodec.ts';
 
-/** For what stands in its group by another rule than a key. */
+/** Options for a request that names its group, instead of being routed by its key. */
 export interface AskOptions {
   /**
-   * The group does not have what is asked for: given what it says of itself, tells which one to go on with;
-   * undefined: that answer is the caller's.
+   * Called with a group's range if the group does not own the key. Returns the group to try next,
+   * or undefined to pass the response to the caller.
    */
   readonly moved?: ((range: string) => number | undefined) | undefined;
-  /** Where it cannot be paid the status is `throttled`. */
+  /**
+   * The capacity charge. If the partition cannot cover it, the response's status is `throttled`.
+   */
   readonly toll?: Toll | undefined;
 }
 
@@ -21,11 +25,11 @@ export interface Called extends AskOptions {
   readonly timeoutMs: number;
   readonly signal: AbortSignal | undefined;
   readonly endMs: number;
-  /** Of one that was tried at another group before. */
+  /** The age of a request that was already tried at another group. */
   readonly ageMs?: () => number;
 }
 
-/** A write waits one more `answerMs` for each so many characters that it carries. */
+/** A write's timeout grows by one `answerMs` for each this many characters of payload. */
 const lengthPerWait = 100_000;
 /** Close to the time that an election takes anyway, should the leader really be gone. */
 const writeAnswerMsMax = 3_000;
@@ -49,7 +53,7 @@ function writeAnswerMs(op: Write, leftMs: number): number {
 interface Attempt {
   readonly ageMs: () => number;
   readonly leftMs: number;
-  /** Its number. */
+  /** The attempt number, starting at 0. */
   readonly attempt: number;
 }
 
@@ -60,7 +64,8 @@ export function askLink(
 ): Promise<Answer> {
   if (!('token' in question.op)) return link.ask(question, Math.min(leftMs, answerMs));
   const timeoutMs = Math.min(leftMs, writeAnswerMs(question.op, leftMs));
-  // Nodes that have too much to do get to it later, and would never be in time.
+  // Extend the validity with each retry, or an overloaded node would never reach the request in
+  // time.
   const validMs = Math.min(leftMs, timeoutMs + answerMs * attempt);
   return link.askWrite(question, { ageMs, timeoutMs, validMs });
 }

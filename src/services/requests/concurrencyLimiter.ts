@@ -7,14 +7,17 @@
 import type { Clock } from '../../world/clock.ts';
 import { Queue } from '../../world/queue.ts';
 
-/** Enough for a distant region: 10,000 a second where an answer takes 50 ms. */
+/** Enough for a distant region: 10,000 operations per second at a latency of 50 ms. */
 const atOnceMax = 512;
-/** Of all groups together. */
+/** The minimum and initial limits are totals, which are divided among the groups. */
 const atOnceMin = 16;
 const atOnceFirst = 128;
-/** An answer that comes within this time lets one more in. */
+/** An operation that completes within this time raises the limit by one. */
 const soonMs = 200;
-/** One that takes longer halves the limit, once in this time: well before it is given up. */
+/**
+ * A slower operation halves the limit, at most once per this interval. It is well below the
+ * timeout.
+ */
 const lateMs = 500;
 const fadingShare = 0.99;
 const lookMs = 50;
@@ -30,12 +33,12 @@ export class ConcurrencyLimiter {
   readonly #atOnceMin: number;
   #atOnce: number;
   #halvedMs = 0;
-  /** How long an operation took lately, at the most. */
+  /** The recent peak latency, which decays with each operation. */
   #tookMs = 0;
   readonly #waiting = new Queue<Waiting>();
   #isLooking = false;
 
-  /** `groups`: how many the region has. */
+  /** `groups` is the number of groups in the region. */
   constructor(clock: Clock, groups: number) {
     this.#clock = clock;
     this.#atOnceMin = Math.ceil(atOnceMin / groups);
@@ -55,7 +58,7 @@ export class ConcurrencyLimiter {
     return new Promise((enter) => this.#waiting.add({ untilMs, enter }));
   }
 
-  /** `tookMs`: how long the slot was held. */
+  /** Releases a slot that was held for `tookMs`. */
   leave(tookMs: number): void {
     this.#inside -= 1;
     const nowMs = this.#clock.nowMs();
@@ -66,7 +69,7 @@ export class ConcurrencyLimiter {
       this.#atOnce = Math.max(this.#atOnceMin, Math.floor(this.#atOnce / 2));
     }
     for (let next = this.#waiting.first; next !== undefined; next = this.#waiting.first) {
-      // What would be cut off by its end may happen or not: it is better not begun.
+      // Reject an operation that would probably time out in flight, leaving its outcome unknown.
       const isLate = next.untilMs - nowMs < this.#tookMs;
       if (!isLate && !this.enter()) return;
       this.#waiting.shift();
@@ -74,12 +77,12 @@ export class ConcurrencyLimiter {
     }
   }
 
-  /** Nobody is let in any more. */
+  /** Rejects all waiters. */
   close(): void {
     this.#endUntil(Infinity);
   }
 
-  /** Whose time is over by then is told so. */
+  /** Rejects the waiters whose deadline is at or before `ms`. */
   #endUntil(ms: number): void {
     this.#waiting.keep(({ untilMs, enter }) => {
       if (untilMs <= ms) enter(false);
@@ -87,7 +90,7 @@ export class ConcurrencyLimiter {
     });
   }
 
-  /** One timer for all. */
+  /** One timer checks the deadlines of all waiters. */
   #look(): void {
     if (this.#isLooking) return;
     this.#isLooking = true;

@@ -3,6 +3,6 @@ const prefix = 'rejects writes: ';
 
 export const diskFullText = (reason: string): string => prefix + reason;
 
-/** The reason in a node's answer, if that is about full disks. */
+/** Extracts the reason from a node's response, if the response reports full disks. */
 export const diskFullReason = (text: string | null): string | undefined =>
   text?.startsWith(prefix) === true ? text.slice(prefix.length) : undefined;

@@ -1,19 +1,21 @@
 /**
- * The first frame of a link: who speaks, and of which region. What must hold: a link that begins
- * otherwise, or is of another region or a newer protocol, carries nothing.
+ * The first frame on a connection, which identifies the sender and its region.
+ *
+ * Invariant: A connection is rejected if it starts with any other frame, or is from another region
+ * or protocol version.
  */
 import { ByteReader, ByteWriter, Malformed } from '../../world/bytes.ts';
 
 const protocolVersion = 1;
 const magic = 0x74;
 
-/** A role's number on the wire is its place here. */
+/** A role's wire tag is its index in this list. */
 const roles = ['peer', 'client', 'control'] as const;
 
 export interface Hello {
   readonly role: (typeof roles)[number];
   readonly region: string;
-  /** A node's id; a client's name. */
+  /** A node's ID or a client's name. */
   readonly from: string;
 }
 

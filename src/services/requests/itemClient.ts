@@ -1,6 +1,9 @@
 /**
- * Items of tables in the groups of a region, by a client of it. What must hold: the items of one
- * partition key stand in one group, in the order of their keys, whatever table they are of.
+ * Reads and writes the items of tables through a region's native client, routing each request to
+ * the group that owns its key.
+ *
+ * Invariant: In every table, all items with the same partition key are stored in one group, in key
+ * order.
  */
 import { Refused } from '../../item/refused.ts';
 import type { Owner, Owners, Range } from '../../protocol/split.ts';
@@ -31,17 +34,19 @@ import { changeBytesMax, isLonger, refusalOf } from './texts.ts';
 
 export type { Part };
 
-/** What became of a change. */
+/** The result of a write. */
 export interface Changed {
   readonly isDone: boolean;
-  /** The item that it was decided on, null for none; undefined: not known any more. */
+  /**
+   * The item against which the write was evaluated: null if there was none, undefined if unknown.
+   */
   readonly seen: string | null | undefined;
-  /** Capacity units, of what paid a toll and was done without being looked at. */
+  /** The capacity units consumed by a charged write that was applied without returning the item. */
   readonly units?: number | undefined;
 }
 
 export interface ItemsAsk {
-  /** Given for all partition keys of a group; else whoever has them is asked. */
+  /** Set to read across all partition keys of one group. Otherwise the range is routed by key. */
   readonly group?: number | undefined;
   readonly from: string;
   readonly until: string;
@@ -57,13 +62,13 @@ export interface ItemRouter {
   learn: (table: string, owner: Owner) => void;
 }
 
-/** Ranges that go over several groups are answered by so much of them at once. */
+/** A range read across several groups ends its page after this many characters. */
 const pageLengthMax = 1 << 18;
 
 export class ItemClient {
   readonly groups: number;
   readonly #client: Client;
-  /** All other items stand in the groups of the config. */
+  /** The tables that have dedicated groups. All other items are stored in the config's groups. */
   readonly #placed = new PlacedTables();
   #router: ItemRouter | undefined;
 
@@ -72,7 +77,9 @@ export class ItemClient {
     this.groups = groups;
   }
 
-  /** Each request is asked for there as well, and what is newer is learned from the answers. */
+  /**
+   * Also looks up every request's route through `router`, and learns newer routes from the replies.
+   */
   goBy(router: ItemRouter): void {
     this.#router = router;
     router.learn = (table, owner) => this.#placed.answered(table, owner);
@@ -83,12 +90,15 @@ export class ItemClient {
     return owner?.group ?? itemGroupOf(key, this.groups);
   }
 
-  /** The group that has a key for good; undefined: others may have it later. */
+  /** The group that permanently owns a key, or undefined if a split may move the key. */
   fixedGroupOf(key: string): number | undefined {
     return this.#placed.has(tableOfKey(key)) ? undefined : itemGroupOf(key, this.groups);
   }
 
-  /** A table has groups of its own, as long as it is there. `ids`: its own first, and those of its indexes. */
+  /**
+   * Registers the dedicated groups of a table. `ids` lists the table's ID, then those of its
+   * indexes.
+   */
   place(ids: readonly string[], parts: readonly Part[], owners?: Owners): void {
     this.#placed.place(ids, parts, owners);
   }
@@ -97,7 +107,9 @@ export class ItemClient {
     this.#placed.forget(ids);
   }
 
-  /** An index stands with the table of a key, whether or not that was told. */
+  /**
+   * Routes the index `id` like the table of `key`, even if the index was not registered with it.
+   */
   placeWith(id: string, key: string): void {
     this.#placed.placeWith(id, tableOfKey(key));
   }
@@ -106,7 +118,7 @@ export class ItemClient {
     return this.#placed.has(id);
   }
 
-  /** The group that has a place of a table for itself, as far as is known. */
+  /** The cached owner of a key hash, in a table with dedicated groups. */
   ownerAt(id: string, place: string): number {
     const owner = this.#placed.ownerOf(id, place);
     if (owner === undefined) throw new GroupGone('the table is gone');
@@ -117,23 +129,25 @@ export class ItemClient {
     this.#placed.learn(range);
   }
 
-  /** The groups in which a table, or an index, has its items, as far as is known. */
+  /** The groups that store a table or index, according to the cache. */
   groupsOf(id: string): readonly number[] {
     const placed = this.#placed.ownersOf(id)?.map(({ group }) => group);
     return placed ?? Array.from({ length: this.groups }, (_, i) => i + 1);
   }
 
-  /** The places at which one group of a table ends and the next begins, as far as is known. */
+  /** The key hashes at the boundaries between a table's groups, according to the cache. */
   boundsOf(id: string): readonly string[] {
     return (this.#placed.ownersOf(id) ?? []).flatMap(({ until }) => until ?? []);
   }
 
-  /** See placedTables.ts. */
+  /** The initial group from which `group` descends through splits. */
   rootOf(group: number): number {
     return this.#placed.rootOf(group);
   }
 
-  /** Asks a group which places it has, and knows that from then on. Undefined: it does not say. */
+  /**
+   * Fetches a group's key hash range and caches it. Returns undefined if the group stores no range.
+   */
   async look(group: number): Promise<Range | undefined> {
     if (group <= placedAfter) return undefined;
     const text = await this.get(rangeKey, false, group);
@@ -148,13 +162,13 @@ export class ItemClient {
       this.#placed.call(tableOfKey(key), placeOfKey(key), this.#router.ask);
   }
 
-  /** The group of a key, for what is sent there under another one. */
+  /** Routes a key, for a request that is sent to its group under a different key. */
   route(key: string): number {
     this.#tellRouter(key);
     return this.groupOf(key);
   }
 
-  /** What one group has not another one has: it is asked at once. */
+  /** Sends a request, and follows redirects at once if the key has moved to another group. */
   #ask(group: number, key: string, op: ItemOp, toll?: Toll): Promise<Response> {
     this.#tellRouter(key);
     const moved = (text: string): number | undefined => {
@@ -168,7 +182,10 @@ export class ItemClient {
       .catch((error: unknown) => this.#failed(group, key, error));
   }
 
-  /** After a crash no node may have a child until its parent has split again: its table is there all the same. */
+  /**
+   * Rethrows an error, but reports a missing child group as unavailable if its table still exists.
+   * After a crash, no node may have the child until its parent redoes the split.
+   */
   async #failed(group: number, key: string, error: unknown): Promise<never> {
     if (!(error instanceof GroupGone)) throw error;
     const last = hasPlace(key) && this.isPlaced(tableOfKey(key)) ? this.groupOf(key) : group;
@@ -178,7 +195,10 @@ export class ItemClient {
     throw new Unavailable(`group ${last} has not started yet`);
   }
 
-  /** The stored text of an item, or null. Throws `Throttled` where its partition cannot pay the toll. */
+  /**
+   * Returns the stored text of an item, or null. Throws `Throttled` if the partition lacks
+   * capacity.
+   */
   async get(
     key: string,
     isEventual: boolean,
@@ -191,16 +211,20 @@ export class ItemClient {
     return value;
   }
 
-  /** `change`: a text of src/item/change.ts. It is not done either where it is for other groups, too. */
+  /**
+   * Applies a change encoded by src/item/change.ts. A change that spans several groups is not
+   * applied.
+   */
   async change(
     key: string,
     change: string,
     group = this.groupOf(key),
     toll?: Toll,
   ): Promise<Changed> {
-    // It would go to a group of the config, which knows no fence of that table, and stay there.
+    // The write would go to one of the config's groups, which has no fence for this table, and stay
+    // there.
     if (this.#placed.isGone(tableOfKey(key))) throw new GroupGone('its table is deleted');
-    // A node would close the link, and fail all that is under way on it.
+    // A node would close the connection, which would fail all other requests on it.
     if (isLonger(change, changeBytesMax))
       throw new Refused('Request size exceeded the limit of a write');
     const op = { kind: 'change', token: randomName(), change } as const;
@@ -208,7 +232,7 @@ export class ItemClient {
     if (status === 'throttled') throw new Throttled('partition');
     if (status === 'refused') return { isDone: false, seen: undefined };
     if (status !== 'ok') return { isDone: false, seen: value };
-    // A write that was found in the log does not know any more what it was decided on.
+    // A retry that was recognized in the log no longer has the item against which it was evaluated.
     if (value === null) return { isDone: true, seen: undefined };
     const units = writtenUnitsIn(value);
     return units === undefined
@@ -216,7 +240,9 @@ export class ItemClient {
       : { isDone: true, seen: undefined, units };
   }
 
-  /** `group`: of what has no place, or stands in all groups; else whoever has the places is asked. */
+  /**
+   * Reads one page of a range. Pass `group` for keys that have no key hash or exist in every group.
+   */
   async range({ group, ...o }: ItemsAsk): Promise<ItemsPage> {
     const id = tableOfKey(o.from);
     if (group === undefined && this.#placed.has(id)) return this.#placedRange(id, o);
@@ -225,11 +251,13 @@ export class ItemClient {
     return page;
   }
 
-  /** Undefined: the group has not all of it, and it is known now who has. */
+  /**
+   * Returns undefined if the group does not own the whole range. The cache has then been updated.
+   */
   async #rangeIn(group: number, o: Omit<ItemsAsk, 'group'>): Promise<ItemsPage | undefined> {
     const { from, until, isReverse = false, isEventual, itemsMax, toll } = o;
     const op = { kind: 'range', until, isReverse, isEventual, itemsMax } as const;
-    // As with a change that is too large.
+    // A node would close the connection on an oversized request.
     const refusal = refusalOf(from, op);
     if (refusal !== undefined) throw new Refused(`A range read cannot have ${refusal}`);
     const { status, value } = await this.#ask(group, from, op, toll);
@@ -237,7 +265,7 @@ export class ItemClient {
     return status === 'refused' ? undefined : readPage(value ?? '-');
   }
 
-  /** From one group to the next, as they are when they are asked. */
+  /** Reads a range across a table's groups, looking up each next owner as it goes. */
   async #placedRange(id: string, o: Omit<ItemsAsk, 'group'>): Promise<ItemsPage> {
     const prefix = tablePrefixOf(o.from);
     const items: string[] = [];
@@ -260,7 +288,7 @@ export class ItemClient {
         length += item.length;
       }
       if (page.isCut) return { items, isCut: true };
-      // Keys are never compared as texts beyond their places: nodes have them in the order of their bytes.
+      // Compare keys as strings only up to their key hashes. Nodes order the rest by bytes.
       const isLast = o.isReverse === true ? part.from === from : part.until === until;
       if (isLast) return { items, isCut: false };
       if (items.length >= o.itemsMax || length >= pageLengthMax) return { items, isCut: true };

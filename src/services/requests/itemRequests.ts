@@ -1,23 +1,27 @@
 /**
- * What is asked for items of tables, as bytes, and the pages that ranges are answered by. What must
- * hold: what is read back is what was written, or `Malformed` is thrown.
+ * The binary encoding of item operations, and the text encoding of the pages that range reads
+ * return.
+ *
+ * Invariant: Decoding returns what was encoded, or throws `Malformed`.
  */
 import { Malformed } from '../../world/bytes.ts';
 import type { ByteReader, ByteWriter } from '../../world/bytes.ts';
 import type { Validity } from './requestCodec.ts';
 
 export type ItemOp =
-  /** See src/item/change.ts; answered by the item that was seen. */
+  /**
+   * See src/item/change.ts. The response carries the item against which the change was evaluated.
+   */
   | { readonly kind: 'change'; readonly token: string; readonly change: string }
   | { readonly kind: 'item'; readonly isEventual: boolean }
   | RangeOp;
 
-/** Items in the order of their keys: from the request's key on, and before `until`. */
+/** Reads items in key order, from the request's key (inclusive) to `until` (exclusive). */
 export interface RangeOp {
   readonly kind: 'range';
   readonly isEventual: boolean;
   readonly until: string;
-  /** From the end of the range on. */
+  /** Whether to read in descending order. */
   readonly isReverse: boolean;
   readonly itemsMax: number;
 }
@@ -56,9 +60,9 @@ export function readItemOp(kind: ItemKind, from: ByteReader): Read {
 }
 
 export interface ItemsPage {
-  /** Their stored texts, in the order that was asked for. */
+  /** The items' stored texts, in the requested order. */
   readonly items: readonly string[];
-  /** There are more in the range. */
+  /** Whether the page was cut short, so that more items may follow. */
   readonly isCut: boolean;
 }
 

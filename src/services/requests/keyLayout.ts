@@ -16,7 +16,7 @@ export {
   tableOfKey,
 } from '../../storage/placement.ts';
 
-/** Whether a text is a valid split point. */
+/** Whether a text is a key hash, or a prefix of one, and so a valid split point. */
 export const isPlace = (text: string): boolean =>
   text.length > 0 &&
   text.length <= placeLength &&

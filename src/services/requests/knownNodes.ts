@@ -1,7 +1,9 @@
 /**
- * The storage nodes that a client knows: those it was given, and those that were added to the region since.
- * What must hold: a node that has nothing of a group names all others, so that no group is taken for gone
- * which stands on new nodes alone.
+ * The storage nodes that a client knows: those that it was configured with, and those that were
+ * added to the region later.
+ *
+ * Invariant: A node without a replica of a group lists all other nodes in its response, so that a
+ * group which lives only on new nodes is not mistaken for a deleted one.
  */
 import type { Address } from '../../world/wire.ts';
 import { readAddress } from '../region/readAddress.ts';
@@ -21,13 +23,18 @@ export interface NodeAddress {
 const answering = (nodes: readonly NodeAddress[]): readonly NodeAddress[] =>
   nodes.filter(({ role }) => role !== 'log');
 
-/** What comes with `noGroup`: a line `ID HOST:PORT` for each that stays, since the others may never answer. */
+/**
+ * The value of a `noGroup` response: one `ID HOST:PORT` line per node. Leaving nodes are omitted,
+ * because they may never respond.
+ */
 export const nodesText = (nodes: readonly NodeEntry[]): string =>
   answering(nodes.filter(({ leaving }) => leaving !== true))
     .map(({ id, address: { host, port } }) => `${id} ${host}:${port}`)
     .join('\n');
 
-/** One more line, of a node that was told to drop the group. It has no address: earlier clients skip it. */
+/**
+ * Appended by a node that was told to drop the group. It has no address, so older clients skip it.
+ */
 export const droppedLine = '\ndropped';
 
 type LinkTo = (id: string, address: Address) => NodeLink;
@@ -41,12 +48,12 @@ export class KnownNodes {
     this.#links = answering(nodes).map(({ id, address }) => linkTo(id, address));
   }
 
-  /** The same list for good: it grows. */
+  /** Always the same array, which grows as nodes are discovered. */
   get links(): readonly NodeLink[] {
     return this.#links;
   }
 
-  /** `told`: HOST:PORT, for a node that is not known yet. */
+  /** Returns the link to a node. An unknown node is added if its HOST:PORT is given. */
   linkOf(node: string, told: string | null = null): NodeLink | undefined {
     const known = this.#links.find(({ id }) => id === node);
     if (known !== undefined || node === '' || told === null) return known;
@@ -57,7 +64,7 @@ export class KnownNodes {
     return link;
   }
 
-  /** Of `nodesText`; nodes of earlier versions give none. */
+  /** Adds the nodes listed by `nodesText`. Older nodes send no list. */
   meet(text: string | null): void {
     for (const line of text?.split('\n') ?? []) {
       const [node = '', told] = line.split(' ');

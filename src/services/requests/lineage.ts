@@ -1,4 +1,4 @@
-/** The groups of a table as they tell of themselves, each of which names the next. */
+/** Enumerates a table's groups by reading their ranges, each of which names the next group. */
 import type { Range } from '../../protocol/split.ts';
 import { init, parentOf } from '../../protocol/streams.ts';
 import type { Group } from '../../protocol/streams.ts';
@@ -8,7 +8,10 @@ export { parentOf };
 
 export interface LineageGroup extends Group, Pick<Range, 'generation'> {}
 
-/** It is given what a look at a group has thrown; where it returns, that group and those behind it are left out. */
+/**
+ * Receives the error from reading a group's range. If it returns, that group and the ones after it
+ * are skipped.
+ */
 type Unseen = (group: number, error: unknown) => void;
 
 async function descendants(
@@ -19,7 +22,7 @@ async function descendants(
   const found: LineageGroup[] = [];
   for (let group: number | undefined = root; group !== undefined;) {
     try {
-      // One that has never split may not have said anything yet.
+      // A group that has never split may not have stored its range yet.
       const range: Range | undefined = await items.look(group);
       found.push({ ...init(group), generation: 1, ...range });
       group = range?.child?.group;
@@ -31,7 +34,7 @@ async function descendants(
   return found;
 }
 
-/** The groups that a table was made with. */
+/** The groups with which a table was created. */
 export const rootsOf = (items: ItemClient, id: string): readonly number[] => [
   ...new Set(items.groupsOf(id).map((group) => items.rootOf(group))),
 ];
@@ -40,7 +43,7 @@ const rethrow: Unseen = (_, error) => {
   throw error;
 };
 
-/** In the order of their places, and without a gap, also while they split. `id`: of the table. */
+/** Lists the groups of table `id` in key hash order, without gaps even during a split. */
 export async function lineageOf(
   items: ItemClient,
   id: string,
@@ -50,7 +53,10 @@ export async function lineageOf(
   return (await Promise.all(chains)).flat();
 }
 
-/** One after the other, also beyond one that fails: the first failure is thrown at the end. */
+/**
+ * Runs `work` on each group in turn. Continues after a failure, and throws the first error at the
+ * end.
+ */
 export async function forEachGroup(
   items: ItemClient,
   id: string,
@@ -62,7 +68,7 @@ export async function forEachGroup(
   for (let group = next(); group !== undefined; group = next()) {
     begun.add(group);
     try {
-      // One that has split tells of the other.
+      // Reading the range discovers any group that has split off from this one.
       await items.look(group);
       await work(group);
     } catch (error) {

@@ -1,7 +1,10 @@
 /**
- * A client's link to one node: requests of one turn leave in one frame, answers come in any order.
- * What must hold: every question gets one answer, or none when the link is lost or time is over; a
- * write expires when its time is over, so that it is not taken later.
+ * A client's connection to one node. Requests from one turn of the event loop are batched into one
+ * frame, and responses may arrive in any order.
+ *
+ * Invariants: Every request resolves exactly once: with its response, or without one if the
+ * connection is lost or the request times out. A write carries a deadline, so that the node cannot
+ * accept it later.
  *
  * Deadlines are given in the node's clock. Learning that clock costs a round trip per connection
  * per minute; different machines' wall clocks are never compared. Clients learn the clock by
@@ -33,21 +36,26 @@ interface NodeLinkOptions {
 }
 
 /**
- * `unsent`: it never left; `unanswered`: the node may have taken it all the same; `refused`: the node
- * is of another region, and took nothing.
+ * A response, or the reason why there is none:
+ * - 'unsent': the request was never sent.
+ * - 'unanswered': the request was sent, and the node may have executed it.
+ * - 'refused': the node belongs to another region, and executed nothing.
  */
 export type Answer = Response | 'unsent' | 'unanswered' | 'refused';
 
 type Answered = (answer: Answer) => void;
 type Unasked = Extract<Answer, string>;
 
-/** In the client's own milliseconds. */
+/** Durations in milliseconds, on the client's clock. */
 export interface WriteTimes {
-  /** How long ago the call was made, at most. Asked once the node's time is known: the machine may sleep till then. */
+  /**
+   * An upper bound on the call's age. Evaluated once the node's clock is known, because the machine
+   * may be suspended until then.
+   */
   readonly ageMs: () => number;
-  /** How long the answer is waited for. */
+  /** How long to wait for the response. */
   readonly timeoutMs: number;
-  /** How long the request is good; no less. */
+  /** How long the node may accept the request. At least `timeoutMs`. */
   readonly validMs: number;
 }
 
@@ -56,8 +64,8 @@ export const answerMs = 1_000;
 
 const sweepMs = 50;
 /**
- * A link on which questions go unanswered for so long, all of them, is made anew: what was sent before
- * a network was cut comes late once it is healed.
+ * Reconnect if no request is answered for this long. After a network partition heals, the old
+ * connection would deliver its data late.
  */
 const silentMs = 2_000;
 
@@ -71,14 +79,16 @@ export class NodeLink {
   #trouble = 'nothing was sent to it';
   #next = greetingId + 1;
   #time: Promise<NodeTime | Unasked> | undefined;
-  /** What its clock was last known to be, on this link. */
+  /** The latest estimate of the node's clock on this connection. */
   #known: NodeTime | undefined;
-  /** Nobody has to wait until it is asked. */
+  /** Whether that estimate can be used without waiting for a new query. */
   #isTimeKnown = false;
-  /** Whether the node takes tolls, as it says on this link. */
+  /**
+   * Whether the node supports capacity charges. Undefined until it was asked on this connection.
+   */
   #takesTolls: boolean | undefined;
   #sweeping = false;
-  /** When the node was first asked, or asked on, since it was heard last. */
+  /** Since when requests have been pending without any response. */
   #askedMs: number | undefined;
   #isSilent = false;
   #isClosed = false;
@@ -95,12 +105,12 @@ export class NodeLink {
     return this.#o.address;
   }
 
-  /** Of which region the node said to be, where that is another one. */
+  /** The node's region, if it has reported one that differs from the client's. */
   get otherRegion(): string | undefined {
     return this.#region;
   }
 
-  /** Why a question was not answered last. */
+  /** Why the last unanswered request failed. */
   get trouble(): string {
     return this.#trouble;
   }
@@ -113,7 +123,7 @@ export class NodeLink {
         if (link === this.#open) this.#answers(content);
       },
       closed: (link: Link, why?: string) => {
-        // One that was given up is not asked any more.
+        // Ignore a connection that was already abandoned.
         if (link === this.#open)
           this.#lost(why === undefined ? 'connection closed' : `connection closed: ${why}`);
       },
@@ -156,14 +166,14 @@ export class NodeLink {
       }
       const asked = this.#asked.get(response.id);
       this.#asked.delete(response.id);
-      // What was known of the node's clock was wrong, or the call is old.
+      // Either the estimate of the node's clock was wrong, or the call is old.
       if (response.status === 'expired') this.#forgetTime();
       asked?.answered(response);
     }
     this.#askedMs = this.#asked.size > 0 ? this.#o.clock.nowMs() : undefined;
   }
 
-  /** Asks for a write that is taken in time or not at all. */
+  /** Sends a write with a deadline, after which the node rejects it. */
   askWrite(question: Omit<Request, 'id' | 'valid'>, o: WriteTimes): Promise<Answer> {
     const time = this.#known;
     if (this.#isTimeKnown && time?.isGood === true) {
@@ -183,14 +193,15 @@ export class NodeLink {
     // Other writes share this query, and must not inherit the longer wait of a large one.
     const time = await this.#timeOf(Math.min(timeoutMs, answerMs));
     const leftMs = endMs - clock.nowMs();
-    // Whoever does not tell his time may be anything, and is taken for one that took the write.
+    // A node that does not report its time is in an unknown state, so conservatively treat the
+    // failed query as the write's own outcome.
     if (typeof time === 'string') return time;
     if (leftMs <= 0) return 'unsent';
     const valid = time.validity(ageMs(), validMs - timeoutMs + leftMs);
     return this.ask({ ...question, valid }, leftMs);
   }
 
-  /** The node's clock; asked for once for all who want it. */
+  /** Returns the node's clock. Concurrent callers share one query. */
   async #timeOf(timeoutMs: number): Promise<NodeTime | Unasked> {
     const known = this.#time;
     if (known !== undefined) {
@@ -214,7 +225,7 @@ export class NodeLink {
     return answer;
   }
 
-  /** It is asked for before the next write. */
+  /** Forces a new clock query before the next write. */
   #forgetTime(): void {
     this.#time = undefined;
     this.#isTimeKnown = false;
@@ -256,7 +267,7 @@ export class NodeLink {
     return new Promise((answered) => this.#asked.set(id, { answered, untilMs }));
   }
 
-  /** Whoever asks has his own time: a dial may take longer. */
+  /** Waits for the connection with the caller's own timeout, because connecting may take longer. */
   #isOpen(dialled: Promise<Link | undefined>, timeoutMs: number): Promise<boolean> {
     return new Promise((done) => {
       const late = this.#o.clock.after(timeoutMs, () => {
@@ -271,21 +282,25 @@ export class NodeLink {
     });
   }
 
-  /** What was to go over a link that has ended meanwhile is lost with it: the next one has its own. */
+  /**
+   * Sends the batch. If its connection has closed, the batch is dropped instead of being sent on
+   * the next one.
+   */
   readonly #flush = (): void => {
     if (this.#pending.length === 0) return;
     const questions = this.#pending.take();
     this.#open?.send(questions);
   };
 
-  /** One timer for all questions. */
+  /** One timer checks the deadlines of all requests. */
   #sweep(): void {
     if (this.#sweeping) return;
     this.#sweeping = true;
     this.#o.clock.after(sweepMs, () => {
       this.#sweeping = false;
       const nowMs = this.#o.clock.nowMs();
-      // Seen twice: a process that got no time finds its answers in between.
+      // Disconnect one sweep after noticing the silence, so that a process that was stalled can
+      // read its responses first.
       if (this.#isSilent) this.#giveUp();
       for (const [id, { answered, untilMs }] of this.#asked) {
         if (untilMs > nowMs) continue;
@@ -306,13 +321,16 @@ export class NodeLink {
     link.close('it does not answer');
   }
 
-  /** For good: what goes on asking dials no more, or its process would not end. */
+  /**
+   * Closes the link permanently. Later requests do not reconnect, which would keep the process
+   * alive.
+   */
   close(): void {
     this.#isClosed = true;
     this.hangUp();
   }
 
-  /** Until it is asked again. */
+  /** Closes the connection until the next request. */
   hangUp(): void {
     this.#link?.then(
       (link) => link?.close(),

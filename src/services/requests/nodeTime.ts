@@ -1,23 +1,31 @@
 /**
- * A node's clock, as a client may know it: what the node told when it was asked, and how long ago that
- * was. What must hold: no time is said to be later at the node than it is there; so a request that is
- * marked by it expires when it is meant to, or earlier.
+ * A client's estimate of a node's clock, from the time that the node reported and the time elapsed
+ * since.
+ *
+ * Invariant: The estimate is never ahead of the node's clock, so a request expires at its intended
+ * deadline or earlier.
  */
 import type { Clock } from '../../world/clock.ts';
 import type { Validity } from './requestCodec.ts';
 
-/** After so long the node is asked again. */
+/** The node is queried again after this long. */
 const goodMs = 60_000;
-/** By how much of the time that has passed two clocks may have drifted apart. */
+/** The maximum drift between two clocks, as a fraction of the elapsed time. */
 const driftShare = 0.001;
 
 export class NodeTime {
   readonly #clock: Clock;
   readonly #heardMs: number;
-  /** By how much the node's clock was ahead of the client's, at least; undefined: it tells no time. */
+  /**
+   * A lower bound on how far the node's clock was ahead of the client's. Undefined if the node
+   * reports no time.
+   */
   readonly #aheadMs: number | undefined;
 
-  /** `before`: what was known until now. An answer that took longer to come tells less. */
+  /**
+   * `before` is the previous estimate. It is kept if it is tighter, since a slow response gives a
+   * weaker bound.
+   */
   constructor(clock: Clock, told: string | null, before?: NodeTime) {
     this.#clock = clock;
     this.#heardMs = clock.nowMs();
@@ -29,18 +37,21 @@ export class NodeTime {
     return this.#clock.nowMs() < this.#heardMs + goodMs;
   }
 
-  /** What is left of it when the clocks have drifted apart. */
+  /** The lower bound on the clock offset now, allowing for drift. */
   get surelyAheadMs(): number | undefined {
     if (this.#aheadMs === undefined) return undefined;
     return this.#aheadMs - Math.ceil((this.#clock.nowMs() - this.#heardMs) * driftShare);
   }
 
-  /** Of a request that is sent now: its call was made `ageMs` ago, and it is good for so long. */
+  /**
+   * The validity of a request sent now, whose call was made `ageMs` ago and which expires in
+   * `validMs`.
+   */
   validity(ageMs: number, validMs: number): Validity | undefined {
     const aheadMs = this.surelyAheadMs;
     if (aheadMs === undefined) return undefined;
     const nowMs = this.#clock.nowMs();
-    // A client's limit may be any number, and what goes over the wire is a whole one.
+    // A client's timeout may be fractional, but the wire format requires a non-negative integer.
     const told = (ms: number): number => Math.max(0, Math.floor(aheadMs + ms));
     return { bornMs: told(nowMs - ageMs), untilMs: told(nowMs + validMs) };
   }

@@ -1,6 +1,8 @@
 /**
- * Which groups have which places of the tables that have groups for themselves, as far as a client knows. What
- * must hold: what is known of a table changes by the actions of src/protocol/routing.ts alone.
+ * A client's routing cache for tables with dedicated groups, which maps each key hash range to the
+ * group that owns it.
+ *
+ * Invariant: A table's routes change only through the actions of src/protocol/routing.ts.
  */
 import { answer, call, init, learnTold, lookUp, redirect } from '../../protocol/routing.ts';
 import type { Call, State } from '../../protocol/routing.ts';
@@ -10,18 +12,18 @@ import type { Part } from '../../storage/placement.ts';
 
 export type { Owners };
 
-/** The records of tables themselves stand in a group that never splits: nobody is asked for them. */
+/** Table metadata is stored in a group that never splits, so its route is never looked up. */
 const isOwnId = (id: string): boolean => id.endsWith('-');
 
-/** Of tables that are gone, the last so many are known to be. */
+/** The number of recently deleted tables that are remembered. */
 const goneMax = 10_000;
 
-/** Asks who has a place of a table; `owner`: who does, as far as is known. */
+/** Looks up the owner of a key hash in the metadata service. `owner` is the cached owner. */
 export type Ask = (table: string, place: string, owner: Owner) => void;
 
 interface Placed {
   readonly table: string;
-  /** As the table was made: each group that is there now came from one of these. */
+  /** The table's initial groups. Every current group descends from one of them. */
   readonly roots: Owners;
   state: State;
 }
@@ -32,7 +34,7 @@ export function ownersOf(parts: readonly Part[]): Owners {
   });
 }
 
-/** By the ids of tables, and of indexes that stand with them. */
+/** Keyed by the IDs of tables, and of the indexes that are stored with them. */
 export class PlacedTables {
   readonly #tables = new Map<string, Placed>();
   readonly #gone = new Set<string>();
@@ -41,7 +43,7 @@ export class PlacedTables {
     return this.#tables.has(id);
   }
 
-  /** `owners`: what is known of later than the table's beginning. */
+  /** Registers a table. `owners` lists any routes that are newer than its initial groups. */
   place(ids: readonly string[], parts: readonly Part[], owners: Owners = []): void {
     const [table = ''] = ids;
     let placed = this.#tables.get(table);
@@ -57,7 +59,7 @@ export class PlacedTables {
     }
     for (const id of ids) {
       this.#tables.set(id, placed);
-      // Those of other replicas come again with a global table that is made anew.
+      // When a global table is created again, the IDs of its other replicas are reused.
       this.#gone.delete(id);
     }
   }
@@ -70,7 +72,7 @@ export class PlacedTables {
     }
   }
 
-  /** Whether it had groups for itself, and is forgotten. */
+  /** Whether the table had dedicated groups and was deleted. */
   isGone(id: string): boolean {
     return this.#gone.has(id);
   }
@@ -80,7 +82,7 @@ export class PlacedTables {
     if (placed !== undefined) this.#tables.set(id, placed);
   }
 
-  /** What a group says of itself. */
+  /** Updates the cache with the range that a group reports. */
   learn(range: Range): void {
     const placed = this.#tables.get(range.table);
     if (placed === undefined) return;
@@ -99,19 +101,22 @@ export class PlacedTables {
     return step.call.group === 0 ? undefined : step.call.group;
   }
 
-  /** What the metadata service says of one. */
+  /** Updates the cache with a reply from the metadata service. */
   answered(table: string, owner: Owner): void {
     const placed = this.#tables.get(table);
     if (placed !== undefined) placed.state = answer(placed.state, owner);
   }
 
-  /** Who has a place; undefined: it is of no such table. */
+  /** The cached owner of a key hash, or undefined if the table has no dedicated groups. */
   ownerOf(id: string, place: string): Owner | undefined {
     const owners = this.ownersOf(id);
     return owners && ownerOf(owners, place);
   }
 
-  /** A request goes to who has this place: the metadata service is asked for it as well. */
+  /**
+   * Called for every request. Looks up its key hash in the metadata service, even if the route is
+   * cached.
+   */
   call(id: string, place: string, ask: Ask): void {
     const placed = this.#tables.get(id);
     if (placed === undefined || isOwnId(placed.table)) return;
@@ -121,7 +126,7 @@ export class PlacedTables {
     for (const asked of outputs) if (owner !== undefined) ask(placed.table, asked.place, owner);
   }
 
-  /** The one before a place, which is not its own. */
+  /** The owner of the key hashes just below the given one. */
   ownerBefore(id: string, place: string): Owner | undefined {
     return this.ownersOf(id)?.findLast(({ from }) => from < place);
   }
@@ -130,7 +135,7 @@ export class PlacedTables {
     return this.#tables.get(id)?.state.cache;
   }
 
-  /** From which of the first groups of its table this one came, by however many splits. */
+  /** The initial group from which `group` descends through any number of splits. */
   rootOf(group: number): number {
     for (const { roots, state } of this.#tables.values()) {
       const owner = state.cache.find((each) => each.group === group);

@@ -1,24 +1,32 @@
 /**
- * The time of day by the other machines of a region, for what cannot be undone. What must hold: it is no later
- * than more than half of those say that have answered, whatever the wall clock of this machine says.
+ * The wall-clock time according to the region's other machines, for actions that cannot be undone.
+ *
+ * Invariant: The result is no later than the clocks of a majority of the machines that responded,
+ * whatever this machine's wall clock says.
  */
 import type { Clock } from '../../world/clock.ts';
 import type { Address } from '../../world/wire.ts';
 import type { RegionConfig } from '../region/regionConfig.ts';
 
-/** After so long they are asked again. */
+/** The machines are queried again after this long. */
 const goodMs = 60_000;
 
 export interface RegionTimeOptions {
   readonly region: Pick<RegionConfig, 'control' | 'nodes'>;
-  /** The side door of who asks, if it has one: its own clock proves nothing. */
+  /**
+   * The caller's own HTTP address, if any. It is excluded, because its clock is no independent
+   * evidence.
+   */
   readonly own?: Address | undefined;
   readonly clock: Clock;
-  /** What the wall clock of the process behind a side door says. */
+  /** Reads the wall clock of the process at an HTTP address. */
   readonly dateOf: (address: Address) => Promise<number>;
 }
 
-/** What it gives throws where nobody answers. Nobody is asked before the time is wanted. */
+/**
+ * Returns a function that gives the region's time, or throws if no machine responds. The machines
+ * are first queried when it is called.
+ */
 export function regionTime({
   region,
   own,

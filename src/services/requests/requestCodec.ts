@@ -1,6 +1,8 @@
 /**
- * Requests of clients and their answers as bytes. What must hold: each is read back as it was
- * written, or `Malformed` is thrown; no key and no value is larger than a record of the log can hold.
+ * The binary encoding of client requests and their responses.
+ *
+ * Invariants: Decoding returns what was encoded, or throws `Malformed`. No key or value is too
+ * large for a log record.
  */
 import { Malformed } from '../../world/bytes.ts';
 import type { ByteReader, ByteWriter } from '../../world/bytes.ts';
@@ -10,7 +12,7 @@ import { isItemOp, readItemOp, writeItemOp } from './itemRequests.ts';
 import type { ItemOp } from './itemRequests.ts';
 import { refusalOf } from './texts.ts';
 
-/** What the control plane alone asks for: see hosting.ts. */
+/** Operations that only the control plane sends: see src/services/node/hosting/hosting.ts. */
 export type Change =
   | { readonly kind: 'build'; readonly source: string }
   | {
@@ -19,11 +21,11 @@ export type Change =
       readonly members: readonly string[];
       readonly storage: readonly string[];
     }
-  /** Without a name, and of epoch 0: what remains of a damaged one. */
+  /** Removes a replica. An empty name with epoch 0 refers to the remains of a damaged one. */
   | { readonly kind: 'retire'; readonly replica: string; readonly epoch: number }
   | Resume
   | HandOver
-  /** A group is made, or goes for good: see protocol/placement.ts. */
+  /** Creates a group ('bear') or deletes it permanently ('drop'): see src/protocol/placement.ts. */
   | { readonly kind: 'bear'; readonly members: readonly string[] }
   | { readonly kind: 'drop' }
   | Split
@@ -45,69 +47,77 @@ export interface HandOver {
   readonly to: string;
 }
 
-/** See node/serving/splitting.ts. */
+/** Splits a group: see src/services/node/serving/splitting.ts. */
 export interface Split {
   readonly kind: 'split';
-  /** Of the range that it is made for. */
+  /** The generation of the range that is to be split. */
   readonly generation: number;
-  /** The first place that is the child's. */
+  /** The first key hash of the child's range. */
   readonly at: string;
-  /** The child's number. */
+  /** The child's group number. */
   readonly child: number;
 }
 
-/** What an operator alone asks for: see node/hosting/forcing.ts. */
+/** Forced recovery, which only an operator requests: see src/services/node/hosting/forcing.ts. */
 export interface Force {
   readonly kind: 'force';
   readonly epoch: number;
   readonly members: readonly string[];
   readonly storage: readonly string[];
-  /** Nodes that are not to come back with the data they had. */
+  /** Nodes that must not rejoin with their old data. */
   readonly lost: readonly string[];
 }
 
-/** The same, where most members are left and wait for the others: see node/hosting/doubts.ts. */
+/**
+ * An operator's request to stop waiting for lost members, when a majority remains: see
+ * src/services/node/hosting/doubts.ts.
+ */
 export interface Without {
   readonly kind: 'without';
-  /** Those that are waited for no more. */
+  /** The members to stop waiting for. */
   readonly members: readonly string[];
-  /** Nodes that are not to come back with the data they had. */
+  /** Nodes that must not rejoin with their old data. */
   readonly lost: readonly string[];
 }
 
-/** What `triad scrub` asks for: see scrubAnswers.ts. */
+/**
+ * Operations that `triad scrub` sends: see src/services/node/serving/scrubAnswers.ts. 'where'
+ * reports a replica's role and commit index, and 'archive' has the leader archive its log.
+ */
 export type ScrubAsk =
   | { readonly kind: 'where' | 'archive' }
-  /** The one who leads makes its copy a snapshot of the archive. */
+  /** The leader writes a snapshot of its items to the archive. */
   | { readonly kind: 'snapshot' }
-  /** This replica's copy is not what it should be: it is to be built anew. */
+  /** This replica's items are wrong, and must be rebuilt. */
   | { readonly kind: 'wrong'; readonly replica: string }
-  /** These slots are damaged in the archive: whoever has them writes them there again. */
+  /** These slots are damaged in the archive. A replica that has them archives them again. */
   | { readonly kind: 'again'; readonly first: number; readonly last: number }
-  /** How much the one who leads has, and where it could split. */
+  /** The leader reports its size and, if that exceeds about `enough` bytes, a split point. */
   | { readonly kind: 'load'; readonly enough: number }
-  /** Of the copy with exactly the slots up to this one; asked no longer than `waitMs`. */
+  /**
+   * The checksum of the items at exactly this slot. The replica waits at most `waitMs` to reach it.
+   */
   | { readonly kind: 'checksum'; readonly slot: number; readonly waitMs: number };
 
 /**
- * For how long a request is good, in milliseconds of the node that it goes to. One that comes late
- * would be written after its client was told otherwise.
+ * The period in which a write is valid, on the receiving node's clock. Without it, a delayed write
+ * could be applied after its client had been told that it failed.
  */
 export interface Validity {
-  /** When the client made the call, or earlier. */
+  /** A lower bound on when the client first made the call. */
   readonly bornMs: number;
-  /** Until then the client waits for this node's answer. */
+  /** The deadline, after which the client no longer waits for this node's response. */
   readonly untilMs: number;
 }
 
 /**
- * No group has this number: whoever asks a node for it is told the node's time, as a value. Nodes
- * that knew no validity tell none.
+ * No group has this number. A node answers a request for it with its current time, except for older
+ * versions that do not support deadlines.
  */
 export const timeGroup = 0;
 
 export interface Request {
-  /** The client's own number for it, on this link. */
+  /** Chosen by the client, and unique on its connection. */
   readonly id: number;
   readonly group: number;
   readonly op:
@@ -123,16 +133,16 @@ export interface Request {
     | Change
     | ScrubAsk;
   readonly key: string;
-  /** Of a write; undefined: it never expires. */
+  /** Only for writes. If undefined, the write never expires. */
   readonly valid?: Validity | undefined;
-  /** Of what an endpoint asks for: see services/admission. */
+  /** The capacity charge of an endpoint's request: see src/services/admission. */
   readonly toll?: Toll | undefined;
 }
 
-/** One frame carries several requests, or answers; with so much in it, it leaves. */
+/** A frame batches several requests or responses, and is sent at once when it exceeds this size. */
 export const frameBytesEnough = 1 << 20;
 
-/** A status's number on the wire is its place here: only ever add at the end. */
+/** A status's wire tag is its index in this list, so only ever append. */
 export const statuses = [
   'ok',
   'failed',
@@ -144,24 +154,27 @@ export const statuses = [
   'expired',
   'throttled',
 ] as const;
-/** No request has this number: an answer of it is to the greeting of the link. */
+/** No request has this ID. A response with it answers the connection's hello frame. */
 export const greetingId = 0;
 
 export interface Response {
   readonly id: number;
   /**
-   * `failed`: the condition; `unknown`: it may have happened, or may still happen; `refused`: the
-   * link is not taken, and the value is the node's region; `expired`: it came too late, and was not
-   * taken; with a value, the leader cannot tell any more whether an earlier request did it;
-   * `throttled`: the partition could not pay its toll, and it was not taken.
+   * - 'failed': the write's condition was false.
+   * - 'unknown': the write may have been applied, or may still be.
+   * - 'refused': the node rejects the connection, and the value is the node's region. Also sent if
+   *   the group count differs or the group does not own the key.
+   * - 'expired': the request arrived too late, and was not executed. If there is a value, the
+   *   leader can no longer tell whether an earlier attempt was applied.
+   * - 'throttled': the partition lacked capacity, and the request was not executed.
    */
   readonly status: (typeof statuses)[number];
   readonly value: string | null;
-  /** The node that leads the group, as the answering one knows, or ''. */
+  /** The node that leads the group, as far as the responding node knows, or ''. */
   readonly leader: string;
 }
 
-/** A kind's number on the wire is its place here: only ever add at the end. */
+/** A kind's wire tag is its index in this list, so only ever append. */
 const kinds = [
   'put',
   'cas',
@@ -173,21 +186,21 @@ const kinds = [
   'where',
   'archive',
   'checksum',
-  // The same with their validity.
+  // A put or cas with a validity period.
   'validPut',
   'validCas',
   'force',
   'snapshot',
   'wrong',
   'again',
-  // Of items of tables: see itemRequests.ts.
+  // Item operations: see src/services/requests/itemRequests.ts.
   'change',
   'item',
   'range',
   'bear',
   'drop',
   'split',
-  // Any of these, after its toll.
+  // A capacity charge, followed by any other kind.
   'toll',
   'load',
   'without',
@@ -233,7 +246,7 @@ export function writeRequest(to: ByteWriter, request: Request): void {
   }
 }
 
-/** Of somebody who may be no client of ours. */
+/** Decodes and validates a request from an untrusted sender. */
 export function readRequest(from: ByteReader): Request {
   const request = anyRequest(from);
   const refusal = refusalOf(request.key, request.op);

@@ -17,7 +17,7 @@ export class DiskFull extends Unavailable {
   }
 }
 
-/** The group is no more: its table was deleted. The operation had no effect. */
+/** The group no longer exists, because its table was deleted. The operation had no effect. */
 export class GroupGone extends Unavailable {
   override readonly name = 'GroupGone';
 }
@@ -27,6 +27,8 @@ export class WrongRegion extends Unavailable {
   override readonly name = 'WrongRegion';
 }
 
-/** Whatever became of the operation, the region has not answered it. */
+/**
+ * Whether an error means that the region gave no result, whether or not the operation took effect.
+ */
 export const isUnanswered = (error: unknown): boolean =>
   error instanceof Unavailable || error instanceof OutcomeUnknown;

@@ -1,22 +1,24 @@
 /**
- * What storage nodes tell the metadata service, and what that answers to routers, as bytes. What must hold:
- * each is read back as it was written, or `Malformed` is thrown; an answer that tells nothing new is known
- * by its first two numbers.
+ * The binary encoding of the route updates that storage nodes send to the metadata service, and of
+ * that service's replies to routers.
+ *
+ * Invariants: Decoding returns what was encoded, or throws `Malformed`. A router can recognize an
+ * unchanged route from the first two numbers of a reply.
  */
 import type { Owner } from '../../protocol/split.ts';
 import { Malformed } from '../../world/bytes.ts';
 import type { ByteReader, ByteWriter } from '../../world/bytes.ts';
 
-/** Who has a range of places, and which node leads it. */
+/** The group that owns a key hash range, and the node that leads that group. */
 export interface Route extends Owner {
-  /** '': nobody, as far as is known. */
+  /** '' if no leader is known. */
   readonly leader: string;
-  /** The leader of the greater epoch, and in that of the greater round, is the newer one. */
+  /** Of two leaders, the one with the higher epoch, and then the higher round, is the newer. */
   readonly epoch: number;
   readonly round: number;
 }
 
-/** One of a table that a node leads, or leads no more. */
+/** Reports that a node has started or stopped leading one of a table's groups. */
 export interface RouteNews {
   readonly table: string;
   readonly route: Route;
@@ -28,18 +30,23 @@ export function writeRoute(to: ByteWriter, rest: ByteWriter, route: Route): void
   to.count(route.group).count(route.generation).blob(rest.take());
 }
 
-/** `group`, `generation`: read before. */
+/** Reads the remainder of a route whose `group` and `generation` were already read. */
 export function readRest(bytes: ByteReader, group: number, generation: number): Route {
   const [from, until] = [bytes.text(), bytes.optional()];
   const [leader, epoch, round] = [bytes.text(), bytes.count(), bytes.count()];
   return { group, generation, from, until, leader, epoch, round };
 }
 
-/** What a node's news begin with: which process of the node tells, and up to which change of its own. */
+/**
+ * The header of a batch of updates: the sending process, and the sequence number of its latest
+ * change.
+ */
 export interface NewsHead {
   readonly process: string;
   readonly last: number;
-  /** All that it leads is in it: what else was known to be led by the node is not. */
+  /**
+   * Whether the batch lists every group that the node leads, and so replaces its earlier reports.
+   */
   readonly isAll: boolean;
 }
 
@@ -68,7 +75,10 @@ export function readNews(from: ByteReader): {
   return { head, news };
 }
 
-/** So far an instance of the service has heard a node: what comes later is to be told. */
+/**
+ * The latest update that a metadata instance has received from a node, which then sends the later
+ * ones.
+ */
 export type Heard = Pick<NewsHead, 'process' | 'last'>;
 
 export const writeHeard = (to: ByteWriter, { process, last }: Heard): ByteWriter =>
@@ -80,10 +90,13 @@ export function readHeard(from: ByteReader): Heard {
   return heard;
 }
 
-/** Answers to what routers ask for, one after the other; `undefined`: nothing is known of that table. */
+/**
+ * Replies follow the order of a router's lookups. This group number means that the table is
+ * unknown.
+ */
 export const nothingKnown = 0;
 
-/** Refuses what could be no key of a table. */
+/** Rejects a lookup key that is too short to contain a table ID. */
 export function checkAsked(key: Buffer, least: number): void {
   if (key.length < least) throw new Malformed('malformed table key');
 }

@@ -1,6 +1,8 @@
 /**
- * Reads and trims the records of one stream; see src/protocol/streams.ts. What must hold: a page has the
- * records of its own shard alone, and follows the one before without a gap, or tells that there is one.
+ * Reads and trims the records of one stream; see src/protocol/streams.ts.
+ *
+ * Invariants: A page contains only records of its own shard. It follows the previous page without a
+ * gap, or the read reports that records were trimmed.
  */
 import { severalText } from '../../item/change.ts';
 import { nthMax, readRecord, sequenceOf } from '../../item/streamRecord.ts';
@@ -11,16 +13,19 @@ import { fenceOf, inTable, itemMark, tableIdLength } from '../../storage/placeme
 import type { ItemClient } from './itemClient.ts';
 import { lineageOf } from './lineage.ts';
 
-/** They have no place, and so stay where they are when their group splits. `stream`: its id. */
+/**
+ * The key prefix of the records of the stream with this ID. These keys have no key hash, so they
+ * stay in their group when it splits.
+ */
 export const recordsPrefix = (stream: string): string =>
   itemMark + 'stream'.padEnd(tableIdLength, '-') + stream;
 
-/** `generation`: of its group, when it was found to be so. */
+/** A shard, with the generation that its group had when the shard was listed. */
 export type SeenShard = Shard & { readonly generation: number };
 
 export interface Cursor extends Omit<SeenShard, 'parent' | 'last'> {
   readonly last?: number | undefined;
-  /** The sequence number after which it goes on. */
+  /** The sequence number after which reading continues. */
   readonly passed: string;
 }
 
@@ -32,23 +37,23 @@ export interface ShardPage {
 
 export interface Oldest extends Omit<ShardPage, 'next'> {
   readonly group: number;
-  /** As it stood when they were read. */
+  /** The group's trim horizon when the records were read. */
   readonly horizon: string | null;
 }
 
-/** What readers of a stream need, wherever its records stand. */
+/** The operations that a stream's readers need, wherever its records are stored. */
 export type Shards = Pick<ShardReader, 'shards' | 'horizon' | 'latest' | 'read'>;
 
 const trimmedAtOnce = 1_000;
 
-/** After the sequence numbers of all records up to a slot. */
+/** A sequence number after those of all records up to `slot`. */
 export const endOfSlot = (slot = Number.MAX_SAFE_INTEGER): string => sequenceOf(slot, nthMax);
 
 export class ShardReader {
   readonly #items: ItemClient;
   readonly #table: string;
   readonly #records: string;
-  /** Has the sequence number of the last record that has left a group. */
+  /** The key that stores the trim horizon: the sequence number of a group's last trimmed record. */
   readonly #horizon: string;
 
   constructor(items: ItemClient, ids: { readonly table: string; readonly stream: string }) {
@@ -81,24 +86,27 @@ export class ShardReader {
     return { records: items.map(readRecord), isCut };
   }
 
-  /** What comes before the oldest record that a shard has still. */
+  /** The position just before the shard's oldest remaining record. */
   async horizon({ group, after, last }: Omit<Cursor, 'passed'>): Promise<string> {
     const trimmed = (await this.#items.get(this.#horizon, false, group)) ?? '';
     return [endOfSlot(after), trimmed, endOfSlot(last)].sort()[1]!;
   }
 
-  /** What comes before the next record that a shard gets. */
+  /** The position just before the shard's next record. */
   async latest(shard: SeenShard): Promise<string> {
     const { records } = await this.#page({ ...shard, passed: endOfSlot(shard.after) }, 1, true);
     return records[0]?.sequence ?? this.horizon(shard);
   }
 
-  /** `trimmed`: records have left that the cursor has not passed; `unknown`: there is no such shard. */
+  /**
+   * Reads the next page. Returns 'trimmed' if unread records were trimmed, or 'unknown' if there is
+   * no such shard.
+   */
   async read(cursor: Cursor, max: number): Promise<ShardPage | 'trimmed' | 'unknown'> {
     if (!this.#items.groupsOf(this.#table).includes(cursor.group))
       return this.#readAnew(cursor, max);
     const page = await this.#page(cursor, max);
-    // After the records: a split or a trim that these do not tell of came later.
+    // Read these after the records, so that they reveal any split or trim that affected the page.
     const [range, horizon] = await Promise.all([
       this.#items.look(cursor.group),
       this.horizon(cursor),
@@ -116,13 +124,16 @@ export class ShardReader {
     return shard === undefined ? 'unknown' : this.read({ ...shard, passed }, max);
   }
 
-  /** The first records that a group has still, whatever shards they are of. */
+  /** Reads a group's oldest remaining records, across all its shards. */
   async oldest(group: number, max: number): Promise<Oldest> {
     const horizon = await this.#items.get(this.#horizon, false, group);
     return { ...(await this.#page({ group, passed: horizon ?? '' }, max)), group, horizon };
   }
 
-  /** So many of them leave, one at least; false: somebody else has had some leave meanwhile. */
+  /**
+   * Deletes the first `count` of these records, at least one. Returns false if a concurrent trim
+   * came first.
+   */
   async drop({ records, group, horizon: expected }: Oldest, count: number): Promise<boolean> {
     const old = records.slice(0, count);
     const also = old.map(({ sequence }) => ({ key: this.#records + sequence, value: null }));
@@ -130,7 +141,9 @@ export class ShardReader {
     return (await this.#items.change(this.#horizon, change, group)).isDone;
   }
 
-  /** The oldest records of a group leave, as far as they are of before a time; false: no more are. */
+  /**
+   * Deletes a batch of a group's records older than `beforeMs`. Returns false if no more remain.
+   */
   async trim(group: number, beforeMs: number): Promise<boolean> {
     const oldest = await this.oldest(group, trimmedAtOnce);
     const kept = oldest.records.findIndex(({ atMs }) => atMs >= beforeMs);

@@ -1,21 +1,24 @@
 /**
- * What keys, values and tokens may be, for the client that is given them and for the node that is
- * sent them and trusts nobody. What must hold: what passes comes back as it was written, and is no
- * larger than a record of the log can hold.
+ * Limits on keys, values and idempotency tokens. The client checks its arguments against them, and
+ * nodes check every request again.
+ *
+ * Invariant: A text that passes is read back exactly as it was written, and fits in a log record.
  */
 
-/** In UTF-8. */
+/** Sizes are measured in UTF-8. */
 export const keyBytesMax = 2 << 10;
-/** Entries of secondary indexes have up to four sort attributes in their keys, and the item's key. */
+/** The key of a secondary index entry contains up to four sort attributes and the item's key. */
 const rangeBytesMax = 10 << 10;
 export const valueBytesMax = 1 << 20;
-/** The client's are 36 bytes long. */
+/** The native client's tokens are 36 bytes long. */
 export const tokenBytesMax = 256;
 
-/** Of a change of an item: it brings the values of its expressions too, and JSON has six bytes for a zero. */
+/**
+ * An item change also carries its expression values, and JSON takes six bytes for a NUL character.
+ */
 export const changeBytesMax = 8 << 20;
 
-/** What a request brings beside its key. */
+/** The texts of a request, other than its key. */
 interface Texts {
   readonly kind: string;
   readonly token?: string;
@@ -27,17 +30,17 @@ interface Texts {
 
 export function isLonger(text: string, bytesMax: number): boolean {
   if (text.length > bytesMax) return true;
-  // No character takes more than three bytes of a string's length.
+  // A UTF-16 code unit takes at most three bytes in UTF-8.
   return 3 * text.length > bytesMax && Buffer.byteLength(text) > bytesMax;
 }
 
-/** What of a request that came from elsewhere is not taken, or undefined. */
+/** Describes the limit that an untrusted request violates, or returns undefined. */
 export function refusalOf(key: string, texts: Texts): string | undefined {
   const { token, value, expected, change = '', until = '' } = texts;
   if (isLonger(change, changeBytesMax)) return `a change of more than ${changeBytesMax} bytes`;
   const keyMax = texts.kind === 'range' ? rangeBytesMax : keyBytesMax;
   if (isLonger(key, keyMax) || isLonger(until, keyMax)) return `a key of more than ${keyMax} bytes`;
-  // Reads have none, and go by the empty one.
+  // The empty token is reserved for reads.
   if (token === '') return 'a write without a token';
   if (isLonger(token ?? '', tokenBytesMax)) return `a token of more than ${tokenBytesMax} bytes`;
   if (isLonger(value ?? '', valueBytesMax) || isLonger(expected ?? '', valueBytesMax))
@@ -45,7 +48,7 @@ export function refusalOf(key: string, texts: Texts): string | undefined {
   return undefined;
 }
 
-/** Throws a TypeError or a RangeError, in a caller's own terms. */
+/** Throws a TypeError or RangeError that is worded for the client's caller. */
 function checkText(what: string, given: unknown, bytesMax: number): void {
   if (typeof given !== 'string') {
     const is = given === null ? 'null' : typeof given;
@@ -68,13 +71,13 @@ export function checkKey(key: unknown): void {
   checkText('a key', key, keyBytesMax);
 }
 
-/** Of `put`, which deletes nothing. */
+/** Checks the value for `put`, which must not be null. */
 export function checkValue(value: unknown): void {
   if (value === null) throw new TypeError('a value must be a string: delete(key) removes a key');
   checkText('a value', value, valueBytesMax);
 }
 
-/** Of `putIf`, where null stands for no value. */
+/** Checks a value for `putIf`, where null means that the key is absent. */
 export function checkValueOrNull(what: 'a value' | 'an expected value', value: unknown): void {
   if (value !== null) checkText(what, value, valueBytesMax);
 }

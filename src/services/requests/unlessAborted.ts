@@ -1,4 +1,4 @@
-/** What was sent goes on; nobody waits for it. */
+/** Settles like `work`, or rejects as soon as `signal` aborts. The work itself is not cancelled. */
 export function unlessAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
   return new Promise((done, failed) => {
     const abort = (): void => failed(signal.reason as Error);

@@ -1,7 +1,9 @@
 /**
- * Values of a caller as the region keeps them, which are texts: bytes stand in base64 behind a mark that
- * Unicode leaves to programs, and so does a text that begins with that mark itself. What must hold: what
- * was put as bytes comes back as the same bytes, and is never taken for a text, nor a text for bytes.
+ * Encodes a caller's values as the strings that the region stores. Binary data becomes base64 after
+ * a marker, which is a Unicode noncharacter. A string that itself starts with the marker is
+ * escaped.
+ *
+ * Invariant: Binary data is read back unchanged, and is never confused with a string.
  */
 
 /** A value to store: a well-formed Unicode string, or binary data. */
@@ -11,7 +13,10 @@ const mark = '\ufdd0';
 const bytesMark = `${mark}b`;
 const textMark = `${mark}t`;
 
-/** Of anything else than bytes and texts: itself, for texts.ts to judge. */
+/**
+ * Returns anything other than a string or bytes unchanged, for src/services/requests/texts.ts to
+ * reject.
+ */
 export function keptAs<T>(value: T): Exclude<T, Uint8Array> | string {
   if (typeof value === 'string') return value.startsWith(mark) ? textMark + value : value;
   if (!(value instanceof Uint8Array)) return value as Exclude<T, Uint8Array>;

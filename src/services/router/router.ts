@@ -1,7 +1,9 @@
 /**
- * A router's talk with the metadata service: each request of a client is asked for there as well, whether or
- * not the way was known, and what is newer is learned from the answer; spec: specs/routing/Routing.tla. What
- * must hold: no request waits for an answer, nor fails for want of one.
+ * A router's connection to the metadata service; spec: specs/routing/Routing.tla. Every client
+ * request triggers a lookup, even if its route is cached, and newer routes are learned from the
+ * replies.
+ *
+ * Invariant: No request waits for a lookup, or fails because a lookup failed.
  */
 import type { Owner } from '../../protocol/split.ts';
 import { ByteReader, ByteWriter } from '../../world/bytes.ts';
@@ -12,32 +14,35 @@ import { writeHello } from '../requests/hello.ts';
 import { nothingKnown, readRest } from '../requests/routeCodec.ts';
 
 export interface RouterOptions {
-  /** Of the metadata service: each has all. */
+  /** The instances of the metadata service, each of which has all routes. */
   readonly instances: readonly Address[];
   readonly region: string;
   readonly wire: Wire;
   readonly clock: Clock;
 }
 
-/** What a request went by. */
+/** The cached route that a request used. */
 interface Asked {
   readonly table: string;
   readonly owner: Owner;
 }
 
-/** So long questions wait for each other: nobody waits for them, and each frame costs far more than a question. */
+/**
+ * Lookups are batched for this long. No request waits for them, and a frame costs far more than a
+ * lookup.
+ */
 const togetherMs = 20;
-/** An instance that does not answer for so long is left for another one. */
+/** If an instance does not reply within this time, the router switches to another one. */
 const answerMs = 1_000;
 const dialMs = 500;
-/** Questions that may be unanswered: more are not asked. */
+/** The maximum number of pending lookups. Further ones are dropped. */
 const askedMax = 100_000;
 
 export class Router {
   readonly #o: RouterOptions;
   readonly #questions = new ByteWriter();
   #asking: Asked[] = [];
-  /** Of each frame that was sent, in their order: answers come in the same. */
+  /** The lookups of each frame in flight, in the order sent. Replies arrive in the same order. */
   #sent: { readonly asked: readonly Asked[]; readonly atMs: number }[] = [];
   #unanswered = 0;
   #link: Link | undefined;
@@ -48,7 +53,7 @@ export class Router {
   #called = 0;
   #asked = 0;
   #answered = 0;
-  /** To be told what is newer than what a request went by. */
+  /** Called when a reply differs from the route that its request used. */
   learn: (table: string, owner: Owner) => void = () => undefined;
 
   constructor(o: RouterOptions) {
@@ -56,12 +61,12 @@ export class Router {
     this.#at = randomBelow(o.instances.length);
   }
 
-  /** Requests of clients, what was asked for them, and what was answered. */
+  /** The numbers of client requests, lookups sent and replies received. */
   get counts(): { readonly called: number; readonly asked: number; readonly answered: number } {
     return { called: this.#called, asked: this.#asked, answered: this.#answered };
   }
 
-  /** `owner`: where the request goes. */
+  /** Queues a lookup. `owner` is the cached route that the request uses. */
   readonly ask = (table: string, place: string, owner: Owner): void => {
     this.#called += 1;
     if (this.#unanswered + this.#asking.length >= askedMax) return;
@@ -102,7 +107,8 @@ export class Router {
     };
     wire.connect(address, events).then(
       (link) => {
-        // A slow dial may be overtaken: answers on its link would be taken for those to other questions.
+        // A later connection may have been established first. Replies on a second one would be
+        // matched to the wrong lookups.
         if (this.#isClosed || this.#link !== undefined) return link.close();
         link.send(writeHello({ role: 'client', region, from: 'router' }));
         this.#link = link;
@@ -111,7 +117,7 @@ export class Router {
     );
   }
 
-  /** What it was asked is answered by nobody. */
+  /** Switches to the next instance, and abandons the pending lookups. */
   #leave(): void {
     const link = this.#link;
     this.#link = undefined;
