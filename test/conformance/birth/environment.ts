@@ -1,4 +1,7 @@
-/** The members of a child on their disks, and the processes that run them, as actions of specs/split/Birth.tla. */
+/**
+ * The environment of specs/split/Birth.tla: the disks and processes of the members of a child
+ * group.
+ */
 import type { Constants } from '../../../conformance/binding/binding.ts';
 import * as birth from '../../../src/protocol/birth.ts';
 import type { ForkedFacts } from '../../../src/protocol/birth.ts';
@@ -9,19 +12,19 @@ import { noCalls, started } from '../split/replicas.ts';
 
 export interface Member {
   readonly begun: 'no' | 'written' | 'durable';
-  /** Undefined: no replica of the child runs here. */
+  /** Undefined if no replica of the child is running on this member. */
   readonly state?: State;
 }
 
 export interface World {
-  /** The leader first. */
+  /** The first member is the leader. */
   readonly members: readonly string[];
   readonly at: Readonly<Record<string, Member>>;
   readonly proposed: readonly string[];
   readonly crashes: number;
 }
 
-/** Of the split, in the log of the parent. */
+/** The slot of the split in the parent's log. */
 export const slot = 7;
 const key = 'item';
 
@@ -41,7 +44,7 @@ export function init(constants: Constants): World {
   return { members, at, proposed: [], crashes: 0 };
 }
 
-/** That the leader runs is a step of its own. */
+/** A member applies the split. Followers start at once, while the leader starts in `lead`. */
 export function begin(world: World, r: string): World | undefined {
   if (world.at[r]!.begun !== 'no') return undefined;
   if (r === world.members[0]) return withMember(world, r, { begun: 'written' });
@@ -62,7 +65,7 @@ export function lead(world: World): World | undefined {
   return withMember(world, r, { begun, state: running(world, r, true) });
 }
 
-/** Of the first slot alone. */
+/** Proposes a value for the child's first slot. The spec omits later slots. */
 export function propose(world: World, r: string, value: string): World | undefined {
   const { begun, state } = world.at[r]!;
   if (state?.log.length !== slot) return undefined;

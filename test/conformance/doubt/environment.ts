@@ -1,11 +1,11 @@
 /**
- * What surrounds doubts, as actions of specs/repair/Doubt.tla: elections in which a ballot has one value in
- * the place of a log, and power that fails.
+ * The environment of specs/repair/Doubt.tla: power failures, and elections in which each ballot has
+ * a single value instead of a log.
  */
 import { init } from '../../../src/protocol/doubt.ts';
 import type { State } from '../../../src/protocol/doubt.ts';
 
-/** Of one member. */
+/** The state of one member. `own` is the part that the production code maintains. */
 export interface Member {
   readonly own: State;
   readonly promised: number;
@@ -23,7 +23,7 @@ export interface World {
   readonly members: Readonly<Record<string, Member>>;
   readonly asking: readonly number[];
   readonly promises: readonly Promise[];
-  /** By ballot, from 1 on; 0: none yet. */
+  /** The value of each ballot, starting with ballot 1. Zero means that it has no value yet. */
   readonly value: readonly number[];
   readonly joined: readonly (readonly string[])[];
   readonly lost: readonly string[];
@@ -46,7 +46,9 @@ export const withMember = (world: World, r: string, member: Member): World => ({
   members: { ...world.members, [r]: member },
 });
 
-/** A member whose rules allow it promises a ballot. */
+/**
+ * Records that member `r` promises `ballot`. The caller has checked that its doubt rules allow it.
+ */
 export function promise(world: World, r: string, ballot: number, own: State): World | undefined {
   const { promised, accepted } = world.members[r]!;
   if (promised >= ballot || world.lost.includes(r)) return undefined;
@@ -55,13 +57,15 @@ export function promise(world: World, r: string, ballot: number, own: State): Wo
   return { ...withMember(world, r, { own, promised: ballot, accepted }), promises };
 }
 
-/** The value of the best ballot among these, or one of its own. */
+/**
+ * Returns the value of the highest ballot accepted in these promises, or else the new ballot's own.
+ */
 export function bestOf({ value }: World, heard: readonly Promise[], ballot: number): number {
   const best = Math.max(...heard.map(({ accepted }) => accepted));
   return best === 0 ? ballot : value[best - 1]!;
 }
 
-/** All that a disk may hold after its power failed during a sync. */
+/** Returns every state that a disk may be left in after a power failure during an fsync. */
 export function tear(world: World, r: string): readonly World[] | undefined {
   const { bounds, holes, members, joined } = world;
   const { promised, accepted } = members[r]!;

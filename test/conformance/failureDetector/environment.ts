@@ -1,4 +1,4 @@
-/** What befalls a group, as actions of specs/detection/FailureDetector.tla: crash and bad links. */
+/** The faults of specs/detection/FailureDetector.tla: a leader crash and broken links. */
 import type { Link, World } from './group.ts';
 import { isLink, linkOf } from './group.ts';
 

@@ -1,7 +1,7 @@
 /**
- * The world of one group's failure detectors: one leader and its followers, links of which some may
- * be cut, and what is on its way. The meter `steady` knows which peers heard the leader all along
- * since a question was asked; it reads the followers' timers, as an observer would.
+ * The state of one group's failure detectors: a leader, its followers, the links that are cut and
+ * the messages in flight. The auxiliary variable `steady` records which peers have heard the leader
+ * without interruption since a follower asked them. It is derived from the followers' timers.
  */
 import type {
   Follower,
@@ -42,13 +42,13 @@ export const linkOf = (bounds: Bounds, message: Message): Link => [
 
 export function of<T>(map: ByName<T>, r: string): T {
   const found = map[r];
-  if (found === undefined) throw new Error(`nothing is known of ${r}`);
+  if (found === undefined) throw new Error(`unknown replica ${r}`);
   return found;
 }
 
 const identity = (message: Message): string => JSON.stringify(Object.entries(message).sort());
 
-/** With these on their way, as far as their links are whole; the same message is one message. */
+/** Adds messages to the network, except for duplicates and messages whose link is cut. */
 export function withSent(world: World, sent: readonly Message[]): World {
   const { bounds, cut } = world;
   const on = sent.filter((message) => !cut.some(isLink(linkOf(bounds, message))));

@@ -1,4 +1,7 @@
-/** The leader by production code: a node's Heartbeats on a manual clock, and the lease renewal it causes. */
+/**
+ * Runs the leader with production code: a node's `Heartbeats` on a manual clock, and the lease
+ * renewals that they trigger.
+ */
 import type { LeaderState, Message, Setup } from '../../../src/protocol/failureDetector.ts';
 import { renew } from '../../../src/protocol/replication/lease.ts';
 import { init } from '../../../src/protocol/replication/state.ts';
@@ -41,7 +44,10 @@ class LeaderNode {
     return { role: 'leader', due: Math.max(0, this.#timer.atMs - this.#nowMs) / tickMs };
   }
 
-  /** Runs the timer after so many ticks, even if that is early. Returns the heartbeats sent, if any. */
+  /**
+   * Fires the timer after `ticks` ticks, even if that is early. Returns the heartbeats sent, if
+   * any.
+   */
   fireAfter(ticks: number): readonly Message[] | undefined {
     const timer = this.#timer;
     this.#nowMs += ticks * tickMs;
@@ -67,7 +73,7 @@ export function fireTimer(
   const node = new LeaderNode(setup);
   node.fireAfter(0);
   const sent = node.fireAfter(setup.interval - due);
-  // Also read where nothing was sent: a timer that fired early must be set again.
+  // Read the state even if nothing was sent, to check that a timer that fired early was set again.
   const leader = node.state;
   return sent && { leader, sent };
 }

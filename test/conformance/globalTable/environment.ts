@@ -1,4 +1,7 @@
-/** Regions with their marks, and a network that keeps every message. */
+/**
+ * The environment of the global table spec: regions with their replication marks, and a network
+ * that never discards a message.
+ */
 import type { Copy } from '../../../src/protocol/globalTable.ts';
 
 export interface Message {
@@ -9,7 +12,7 @@ export interface Message {
 
 export interface World {
   readonly writesMax: number;
-  /** The first of each is region 1's. */
+  /** In `copies` and `marks`, region `r` is at index `r - 1`. */
   readonly copies: readonly Copy[];
   readonly marks: readonly (readonly number[])[];
   readonly sent: readonly Message[];
@@ -17,7 +20,7 @@ export interface World {
   readonly writes: number;
 }
 
-/** As a set: in one order, and each once. */
+/** Adds an element to an array that represents a set, and so is sorted and free of duplicates. */
 export function including<T>(all: readonly T[], one: T): readonly T[] {
   const texts = new Set([...all, one].map((each) => JSON.stringify(each)));
   return [...texts].sort().map((text) => JSON.parse(text) as T);

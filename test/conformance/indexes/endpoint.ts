@@ -23,9 +23,9 @@ export interface Request {
   readonly kind: 'marks' | 'count' | 'item' | 'entries' | 'clear' | 'fence' | 'page' | 'record';
   readonly key: string;
   readonly group: number;
-  /** Of a change. */
+  /** The encoded change, if the request is a write. */
   readonly text?: string;
-  /** Does what was asked, and returns the response. */
+  /** Executes the request and returns the response. */
   readonly run: () => unknown;
   readonly reply: (response: unknown) => void;
 }
@@ -34,12 +34,12 @@ export interface Surroundings {
   readonly groups: Groups;
   /** The table's record. */
   table: Table;
-  /** How many unique names have been given out. */
+  /** The number of unique names generated so far. */
   names: number;
 }
 
 const timer = { cancel: () => undefined };
-/** Time stands still, and pauses end at once. */
+/** Time does not advance, and timeouts fire immediately. */
 const clock: Clock = {
   nowMs: () => 0,
   every: () => timer,
@@ -100,7 +100,7 @@ export class Endpoint {
     return items as Context['items'];
   }
 
-  /** Lets the code run until it waits for a response, or ends. */
+  /** Lets the code run until it blocks on a response or finishes. */
   async settle(): Promise<void> {
     await new Promise((resolve) => setImmediate(resolve));
     if (this.#failure !== undefined) throw this.#failure.error;
@@ -115,7 +115,9 @@ export class Endpoint {
     return this.#start(this.#feed.step(group));
   }
 
-  /** Takes up the work that the table's record names. `stale` is a record that it read earlier. */
+  /**
+   * Starts the index work listed in the table's record. `stale` is a record that was read earlier.
+   */
   build(stale?: Table): Promise<void> {
     const around = this.#around;
     const tables = {

@@ -12,7 +12,7 @@ import type { ItemView, MarkView } from './groups.ts';
 export type OfFeeder = { readonly f: string };
 export type OfKey = { readonly k: string };
 
-/** An endpoint, and the responses that it has been given. */
+/** An endpoint, and the responses that it has received. */
 interface Feeder {
   readonly endpoint: Endpoint;
   marks: ReadonlySet<MarkView>;
@@ -53,9 +53,13 @@ export class Feeding implements Surroundings {
   #crashes = 0;
   #sent: Sent[] = [];
   readonly #constants: Constants;
-  /** The code writes a unique name where the spec counts. */
+  /**
+   * Maps the unique names that the code writes to the counter values that the spec uses instead.
+   */
   readonly #countByName = new Map<string, number>();
-  /** By group, the count at which it began without a name. */
+  /**
+   * For each group, the spec's count at the time the group was created, before it stored a name.
+   */
   readonly firstCounts = new Map<number, number>();
 
   constructor(constants: Constants, table: Table = { ...plainTable, global: [index] }) {
@@ -126,7 +130,7 @@ export class Feeding implements Surroundings {
     const request = endpoint.waiting[0]!;
     const count = this.#countOf(severalOf(request).expected, request.group);
     const sent = { view: { by: f, count, item: feeder.item, marks }, endpoint, request };
-    // The spec's messages are a set: an equal one from before a crash counts as lost.
+    // The spec's messages form a set, so an equal message from before a crash is treated as lost.
     this.#sent = [...this.#sent.filter((each) => identityOf(each) !== identityOf(sent)), sent];
     return true;
   }

@@ -1,6 +1,7 @@
 /**
- * The groups of a table with one item and one global index. Each group is a map; what a change writes
- * is decided by the leader's own code. The item and its index entries start in different groups.
+ * The groups of a table with one item and one global index. Each group is a map, and the leader's
+ * production code decides what a change writes. The item and its index entries start in different
+ * groups.
  */
 import { entryKey, indexesOf, marksRange } from '../../../src/api/indexes/entries.ts';
 import { keyOfItem } from '../../../src/api/table/itemKeys.ts';
@@ -20,7 +21,7 @@ export const none = 'none';
 export type ItemView = { readonly key: string; readonly write: number };
 export type MarkView = { readonly write: number; readonly keys: ReadonlySet<string> };
 
-/** The spec's keys are its sort keys, so that all entries are in one group. */
+/** The spec's keys are the index's sort keys, so that all entries are in one group. */
 export const index: Index = {
   name: 'index',
   id: '1'.repeat(16),
@@ -90,7 +91,7 @@ export class Groups {
     return this.#stores.get(group)!.get(key) ?? null;
   }
 
-  /** The values from one key to another, of one group or of all. */
+  /** Returns the values in a key range, from one group or from all groups. */
   range({ from, until }: { from: string; until: string }, group?: number): string[] {
     return [...this.#stores]
       .flatMap(([number, store]) => ((group ?? number) === number ? [...store] : []))
@@ -101,7 +102,7 @@ export class Groups {
     return Number(this.get(fenceOf(key), group));
   }
 
-  /** Returns whether the group took the change. `slot` numbers the mark that it may leave. */
+  /** Returns whether the group accepted the change. `slot` numbers the mark that it may write. */
   change(key: string, text: string, group: number, slot = 0): boolean {
     const fences = (of: string): number => this.fence(of, group);
     const decided = orderOf(text, key).decision(this.get(key, group), slot, fences);
@@ -116,7 +117,7 @@ export class Groups {
     return true;
   }
 
-  /** Writes the item as an endpoint does that knows the table as `table`. */
+  /** Writes the item as an endpoint would if its cached table record were `table`. */
   put(table: Table, key: string): boolean {
     const write = itemView(this.get(itemKey)).write + 1;
     const item = itemOf({ key, write });
@@ -125,7 +126,10 @@ export class Groups {
     return this.change(itemKey, text, this.ownerOf(itemKey), write);
   }
 
-  /** Gives the place of `key` to a new group, and returns its number. Marks and counts stay behind. */
+  /**
+   * Splits off a new group at the hash of `key`, and returns its number. Marks and counts stay in
+   * the parent.
+   */
   splitAt(key: string): number {
     const range = this.ranges.get(this.ownerOf(key))!;
     const group = placedAfter + 1 + this.ranges.size;

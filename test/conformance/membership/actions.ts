@@ -1,7 +1,6 @@
 /**
- * The actions of specs/membership/Membership.tla that are calls of the code: the
- * environment carries out what each puts out, and makes each write durable at once, or
- * later where the model says so.
+ * Runs the actions of specs/membership/Membership.tla that call production code, and applies their
+ * outputs to the environment. Depending on the model, writes become durable immediately or later.
  */
 import { within } from '../../../src/protocol/membership/operators.ts';
 import { init as initReplica } from '../../../src/protocol/membership/state.ts';
@@ -14,7 +13,7 @@ import { keyOf } from './view.ts';
 import type { Model, World } from './world.ts';
 import { at, ballotOf, each, storageOf } from './world.ts';
 
-/** Carries out a step of replica r; undefined where the code refuses it. */
+/** Runs a step of replica `r`. Returns undefined if the code disables it. */
 export function perform(
   world: World,
   r: string,
@@ -33,7 +32,7 @@ export function perform(
 
 const allWrites = ({ state }: Step): number => state.unsynced.length;
 
-/** The oldest writes are durable. */
+/** Makes the oldest `writes` writes durable. */
 export function fsynced(step: Step, writes: number): Step {
   if (writes === 0) return step;
   const after = within(step.state, persisted(step.state, { writes }));
@@ -42,8 +41,9 @@ export function fsynced(step: Step, writes: number): Step {
 }
 
 /**
- * What goes to all goes to the other members of the epoch that the sender was in; not to be
- * checked where it waited for an fsync while the sender went on to the next.
+ * Returns the message that an output sends, and checks its recipients: a broadcast must go to the
+ * other members of the sender's epoch. `before` is undefined to skip the check, because the sender
+ * may enter the next epoch while a message waits for an fsync.
  */
 function sentBy(output: Output, before: State | undefined): readonly Message[] {
   if (output.kind !== 'send') return [];
@@ -67,12 +67,15 @@ function withSent(world: World, sent: readonly Message[]): World {
   return { ...world, msgs: [...world.msgs, ...fresh] };
 }
 
-/** Drops the messages that can change nobody's state any more. */
+/** Drops the messages that can no longer change any replica's state. */
 export function settle(world: World): World {
   return { ...world, msgs: world.msgs.filter((message) => useful(world, message)) };
 }
 
-/** A leader shows what is chosen: the first to show a slot puts it in `lin`. */
+/**
+ * Records the slots that leader `r` has committed. The first leader to commit a slot adds it to
+ * `lin`.
+ */
 export function seen(before: World, after: World | undefined, r: string): World | undefined {
   if (after === undefined) return undefined;
   const { log, commit } = at(after.replicas, r);

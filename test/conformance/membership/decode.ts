@@ -1,6 +1,6 @@
 /**
- * The code's state for a state of specs/membership/Membership.tla, with the clock at
- * 0: a deadline is then what is left of it.
+ * Decodes a state of specs/membership/Membership.tla into the code's state. The clock is set to 0,
+ * so that a deadline equals the time remaining.
  */
 import type { TlaValue } from '../../../conformance/value/value.ts';
 import { init } from '../../../src/protocol/membership/state.ts';
@@ -11,7 +11,7 @@ import type { Grant, PromiseMessage } from '../../../src/protocol/replication/st
 import type { Constants, Model, World } from './world.ts';
 import { ballotOf, commandOf, each, sorted, storageOf } from './world.ts';
 
-function kept<A extends object, R>(make: (value: A) => R): (value: A) => R {
+function memoize<A extends object, R>(make: (value: A) => R): (value: A) => R {
   const known = new WeakMap<A, R>();
   return (value) => {
     let result = known.get(value);
@@ -28,10 +28,10 @@ function decoders(model: Model) {
   const ballot = (value: TlaValue | undefined) => ballotOf(model, value as number);
   const commands = (names: TlaValue | undefined): readonly Command[] =>
     (names as readonly string[]).map((name) => commandOf(model, name));
-  const log = kept((names: object) => CommandLog.of(commands(names as readonly string[])));
+  const log = memoize((names: object) => CommandLog.of(commands(names as readonly string[])));
   const grants = (set: TlaValue | undefined): readonly Grant[] =>
     all(set).map((g) => ({ ballot: ballot(g['bal']), untilMs: g['left'] as number }));
-  const message = kept((m: Constants): Message => {
+  const message = memoize((m: Constants): Message => {
     const number = (name: string): number => m[name] as number;
     const type = m['type'] as Message['type'];
     if (type === 'epoch') {
@@ -68,13 +68,13 @@ function decoders(model: Model) {
       case 'grant':
         return { type, ...common, sentAtMs: number('left') - model.lease };
       default:
-        throw new TypeError(`${type} is no message of Membership`);
+        throw new TypeError(`${type} is not a message of Membership`);
     }
   });
   return { ballot, commands, log, grants, message };
 }
 
-const decodersOf = kept(decoders);
+const decodersOf = memoize(decoders);
 
 export function decode(model: Model, vars: Constants): World {
   const d = decodersOf(model);
@@ -101,7 +101,7 @@ export function decode(model: Model, vars: Constants): World {
       waits: d.grants(of('waits', id)),
     };
   };
-  /** What the log tells by itself is not stored beside it. */
+  /** The storage records the kept slot only if the log does not already imply it. */
   const stored = (id: string): number => {
     const [kept, opened] = [of('kept', id), of('opened', id)];
     return (kept === opened ? of('first', id) : kept) as number;

@@ -1,6 +1,6 @@
 /**
- * What surrounds a group: crashes, restarts, time and what the storage keeps, as pure actions of
- * Membership.tla.
+ * The environment's actions in specs/membership/Membership.tla, as pure functions: crashes,
+ * restarts, time and storage.
  */
 import { restart } from '../../../src/protocol/membership/recovery.ts';
 import type { Opening, State } from '../../../src/protocol/membership/state.ts';
@@ -12,9 +12,10 @@ import type { World } from './world.ts';
 import { at, keptOf, storageOf } from './world.ts';
 
 /**
- * The configuration that the storage keeps beside a log: that of its first slot, or of the replica's
- * epoch where that is older. A replica may know its epoch's end to be chosen, and drop it, before its
- * own step into the next one is durable.
+ * Returns the configuration that the storage persists with a log: the one in force at its first
+ * slot, or that of the replica's epoch if it is older. The latter happens because a replica may
+ * learn that the end of its epoch is chosen, and truncate it, before its move to the next epoch is
+ * durable.
  */
 function beside({ model, lin }: World, { log, promised }: Image): Opening {
   for (let slot = log.base; slot > 0; slot -= 1) {
@@ -26,7 +27,9 @@ function beside({ model, lin }: World, { log, promised }: Image): Opening {
   return { epoch: 1, members: first, storage: storageOf(model, first), opened: 0 };
 }
 
-/** What a replica is after a restart: the configuration is read off its durable log. */
+/**
+ * Returns a replica's state after a restart. The configuration is recovered from its durable log.
+ */
 function comeBack(world: World, state: State): State {
   const { now, stored } = world;
   const { promised, logBallot, log } = durable(state);
@@ -37,7 +40,7 @@ function comeBack(world: World, state: State): State {
   return restart({ identity, first, image, kept: at(stored, id), nowMs: now }).state;
 }
 
-/** The storage makes durable what a replica knows to be chosen. */
+/** The storage persists the slots that a replica knows to be chosen. */
 export function keep(world: World, r: string): World | undefined {
   if (world.alive[r] !== true || !world.model.keeping.has(r)) return undefined;
   const kept = keepable(at(world.replicas, r));
@@ -45,14 +48,14 @@ export function keep(world: World, r: string): World | undefined {
   return settle({ ...world, stored: { ...world.stored, [r]: kept } });
 }
 
-/** What is not durable is lost. */
+/** Discards all state that is not durable. */
 export function crash(world: World, r: string): World | undefined {
   const { model, alive, crashes, replicas } = world;
   if (alive[r] !== true || !model.crashable.has(r)) return undefined;
   if (crashes >= model.crashLimit) return undefined;
   const state = at(replicas, r);
   const lost = { ...comeBack(world, state), grants: [] };
-  // What waits for a copy that was not durable copies anew.
+  // A replica that is still waiting to join loses a copy that was not durable, and copies again.
   const kept = lost.epoch === 0 ? lost.log.length : at(world.stored, r);
   return settle({
     ...world,
@@ -73,7 +76,7 @@ export function restarted(world: World, r: string): World | undefined {
   });
 }
 
-/** One tick on every clock. */
+/** Advances every clock by one tick. */
 export function advance(world: World): World | undefined {
   if (world.model.lease === 0 || !timed(world)) return undefined;
   return settle({ ...world, now: world.now + 1 });

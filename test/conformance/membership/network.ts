@@ -1,7 +1,7 @@
 /**
- * The network of specs/membership/Membership.tla: a set from which a message may be
- * received at any time, any number of times, or never. A message that can change no
- * receiver's state any more is dropped (`Useful`).
+ * The network of specs/membership/Membership.tla: a set of messages, each of which may be received
+ * at any time, any number of times, or never. A message is dropped once it can no longer change any
+ * receiver's state (`Useful` in the spec).
  */
 import type { EpochMessage, Message, State } from '../../../src/protocol/membership/state.ts';
 import { takes } from '../../../src/protocol/membership/operators.ts';
@@ -11,7 +11,7 @@ import type { Message as BallotMessage } from '../../../src/protocol/replication
 import type { World } from './world.ts';
 import { at, left } from './world.ts';
 
-/** What is left of a renewal. */
+/** Returns the time remaining on the lease that a renewal or grant refers to. */
 export function leftOf(world: World, { sentAtMs }: { readonly sentAtMs: number }): number {
   return left(sentAtMs + world.model.lease, world.now);
 }
@@ -25,7 +25,10 @@ function reaches({ model }: World, from: string, ballot: Ballot): boolean {
   return !model.cut.has(`${from}>${ballot.replica}`);
 }
 
-/** The messages of a type that may reach replica r: nothing else is decided here. */
+/**
+ * Returns the messages of a type that can reach replica `r`. The code decides whether to accept
+ * them.
+ */
 export function deliverable<T extends Message['type']>(
   world: World,
   r: string,
@@ -51,7 +54,9 @@ function mayReach(world: World, message: Message, r: string): boolean {
   }
 }
 
-/** Who takes part in a ballot now, or will when it has entered the epoch. */
+/**
+ * Returns the replicas that take part in a ballot, or will once they enter its epoch (`Takers`).
+ */
 function takers(world: World, ballot: Ballot): readonly State[] {
   const owner = at(world.replicas, ballot.replica);
   return reach(world, ballot)

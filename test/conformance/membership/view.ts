@@ -1,4 +1,4 @@
-/** The world as the variables of specs/membership/Membership.tla. */
+/** Converts a `World` to the variables of specs/membership/Membership.tla. */
 import { memo } from '../../../conformance/value/value.ts';
 import type { TlaValue } from '../../../conformance/value/value.ts';
 import type { Message, State } from '../../../src/protocol/membership/state.ts';
@@ -39,7 +39,7 @@ function viewsOf(model: Model) {
       case 'commit':
         return { type, bal, slot: m.slot };
       default:
-        throw new TypeError(`${m.type} is no message of Membership`);
+        throw new TypeError(`${m.type} is not a message of Membership`);
     }
   });
   const message = (world: World, m: Message): TlaValue => {
@@ -51,7 +51,7 @@ function viewsOf(model: Model) {
     return { type: m.type, bal, from: m.from, left: leftOf(world, m) };
   };
   const rest = memo((l: CommandLog): readonly TlaValue[] => names(l.slice(l.base + 1)));
-  // What was dropped is what was chosen there.
+  // The truncated prefix of a log is taken from the chosen commands.
   const log = (lin: readonly Command[], l: CommandLog): TlaValue => {
     return l.base === 0 ? [...rest(l)] : [...names(lin.slice(0, l.base)), ...rest(l)];
   };
@@ -66,7 +66,7 @@ function viewsFor(model: Model): ReturnType<typeof viewsOf> {
   return known;
 }
 
-/** Equal for equal messages: the network is a set of them. */
+/** Returns a key that is equal for equal messages, because the network is a set. */
 export function keyOf(world: World, message: Message): string {
   const plain = (_: string, value: unknown): unknown => (value instanceof Set ? [...value] : value);
   return JSON.stringify(viewsFor(world.model).message(world, message), plain);

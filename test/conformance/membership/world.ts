@@ -1,7 +1,7 @@
 /**
- * A group whose members change, and what surrounds it, as values: the replicas are
- * the real code, the rest is the environment of specs/membership/Membership.tla.
- * `now`, the clock that all replicas share, is auxiliary: the spec counts down.
+ * The immutable state of a group whose membership changes. The replicas run production code, and
+ * the rest is the environment of specs/membership/Membership.tla. `now`, the clock that all
+ * replicas share, is auxiliary: the spec counts deadlines down instead.
  */
 import type { TlaValue } from '../../../conformance/value/value.ts';
 import type { State, Message } from '../../../src/protocol/membership/state.ts';
@@ -35,7 +35,7 @@ export interface Model {
   readonly keeping: ReadonlySet<string>;
   readonly crashable: ReadonlySet<string>;
   readonly crashLimit: number;
-  /** A write is durable within the step that makes it, as in the spec. */
+  /** If true, a write is durable within the step that makes it, as in the spec. */
   readonly atomicFsync: boolean;
 }
 
@@ -48,7 +48,10 @@ export interface World {
   readonly crashes: number;
   readonly now: number;
   readonly replicas: ByReplica<State>;
-  /** What each replica's storage has kept: beside it, the log tells what came before an epoch. */
+  /**
+   * The last slot that each replica's storage has persisted as chosen. The log separately implies
+   * that the slots before an epoch are chosen.
+   */
   readonly stored: ByReplica<number>;
 }
 
@@ -62,7 +65,7 @@ export function each<T>(names: readonly string[], value: (name: string) => T): B
   return Object.fromEntries(names.map((name) => [name, value(name)]));
 }
 
-/** The slots that a replica durably knows to be chosen. */
+/** Returns the number of slots that a replica durably knows to be chosen. */
 export function keptOf(world: World, r: string): number {
   const state = at(world.replicas, r);
   const { epoch } = durable(state).promised;
@@ -71,10 +74,10 @@ export function keptOf(world: World, r: string): number {
 }
 
 function openedIn(lin: readonly Command[], epoch: number): number {
-  return 1 + lin.findIndex((each) => each.kind === 'reconfigure' && each.epoch === epoch - 1);
+  return 1 + lin.findIndex((entry) => entry.kind === 'reconfigure' && entry.epoch === epoch - 1);
 }
 
-/** A set of the model in a defined order. */
+/** Returns the elements of a set in sorted order. */
 export function sorted(set: TlaValue | undefined): readonly string[] {
   return [...(set as ReadonlySet<string>)].sort();
 }
@@ -115,7 +118,9 @@ function readModel(constants: Constants): Model {
   };
 }
 
-/** A ballot of the model: epoch * Rounds + round; one without an owner begins an epoch. */
+/**
+ * Decodes a ballot number, epoch * Rounds + round. A ballot without an owner is an epoch's base.
+ */
 export function ballotOf(model: Model, bal: number): Ballot {
   const [epoch, round] = [Math.floor(bal / model.rounds), bal % model.rounds];
   return { epoch, round, replica: model.owners.get(bal) ?? '' };
@@ -125,12 +130,14 @@ export function numberOf(model: Model, ballot: Ballot): number {
   return ballot.epoch * model.rounds + ballot.round;
 }
 
-/** Those of a configuration that may lead. */
+/** Returns the storage replicas among `members`. Only they may lead. */
 export function storageOf(model: Model, members: readonly string[]): readonly string[] {
   return members.filter((member) => model.storage.includes(member));
 }
 
-/** The commands of the spec are names: a call's, a plan's, or the no-op. */
+/**
+ * Decodes a command, which the spec represents by the name of a call, of a plan, or of the no-op.
+ */
 export function commandOf(model: Model, name: string): Command {
   const plan = model.plans[name];
   if (plan !== undefined) {
@@ -140,7 +147,7 @@ export function commandOf(model: Model, name: string): Command {
   return name === 'noop' ? noop : { kind: 'write', call: name, key: 'k', value: name };
 }
 
-/** The name of a command; one that the model cannot have shows as it is. */
+/** Returns the spec's name for a command, or a record if the model has no such command. */
 export function nameOf(model: Model, command: Command): TlaValue {
   if (command.kind === 'noop') return 'noop';
   if (command.kind === 'write') return command.call;
@@ -153,7 +160,7 @@ export function nameOf(model: Model, command: Command): TlaValue {
   return name !== undefined && roles ? name : { epoch, members: [...members, ...storage] };
 }
 
-/** What is left of a deadline. */
+/** Returns the time remaining until a deadline. */
 export function left(untilMs: number, now: number): number {
   return Math.max(0, untilMs - now);
 }

@@ -1,7 +1,4 @@
-/**
- * What surrounds the groups of a table, as actions of specs/placement/Placement.tla: clients that write,
- * and disks that are lost.
- */
+/** The environment's actions in specs/placement/Placement.tla: client writes and disk losses. */
 import { isQuorum } from '../../../src/protocol/replication/operators.ts';
 import type { Disk, State } from '../../../src/protocol/placement.ts';
 
@@ -14,7 +11,7 @@ interface Replica {
 
 export interface World {
   readonly record: State;
-  /** Those that are there. */
+  /** The disks that exist, by id. */
   readonly disks: Readonly<Record<string, Disk>>;
   readonly replicas: readonly Replica[];
   readonly lost: readonly string[];
@@ -26,7 +23,7 @@ export interface World {
 export const groupOf = ({ record }: World, number: number): State['groups'][number] | undefined =>
   record.groups.find((group) => group.number === number);
 
-/** The members of a group that stand on their disks. */
+/** Returns the disks that hold a replica of a group (`Standing` in the spec). */
 export const standing = ({ replicas }: World, number: number): readonly string[] =>
   replicas.flatMap((replica) => (replica.number === number ? replica.disk : []));
 

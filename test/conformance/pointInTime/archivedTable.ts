@@ -1,7 +1,7 @@
 /**
- * The groups of one table, and the real archive that they write. Slot 1 of the first group creates an
- * item at every place, so real slots are one more than the spec's. An item's text names the group that
- * holds it and counts its writes.
+ * The groups of one table, and the real archive that they write. Slot 1 of the first group creates
+ * an item at every key hash, so real slots are one higher than the spec's. An item's value is the
+ * number of the group that holds it, followed by its write count.
  */
 import type { KeyValue } from '../../../src/protocol/replication/commandLog.ts';
 import { init, split } from '../../../src/protocol/split.ts';
@@ -21,7 +21,9 @@ export type Entry = {
   readonly at: number;
 };
 
-/** One step Archive of the spec: a segment of the slots `after` one, or a child's first snapshot. */
+/**
+ * One Archive step of the spec: a segment of the slots after `after`, or a child's first snapshot.
+ */
 export interface Upload {
   readonly group: number;
   readonly after: number;
@@ -42,7 +44,7 @@ const itemOf = (group: number, log: readonly Entry[], place: number): KeyValue =
   value: `${group} ${writesAt(log, place)}`,
 });
 
-/** What a group says of itself after a log, which for a child begins with its parent's. */
+/** Returns the key range that a group owns after `log`. A child's log starts with its parent's. */
 function rangeOf(group: number, log: readonly Entry[]): Range {
   let range = init({ table: tableId, group: 1, from: '', until: null });
   for (const { kind, place } of log) {
@@ -86,7 +88,7 @@ async function addSnapshot(
   await archive.snapshots(group).addBirth({ slot, atMs: timeMs(now) });
 }
 
-/** `diskStore` draws random file names, which would keep this replay out of the cache. */
+/** Used instead of `diskStore`, whose random file names would make this replay uncacheable. */
 function memoryStore(): ObjectStore {
   const objects = new Map<string, Buffer>();
   return {
@@ -98,7 +100,7 @@ function memoryStore(): ObjectStore {
   };
 }
 
-/** Only a restore reads the archive, so it is written when one is tried. */
+/** Builds the archive. Only a restore reads it, so it is not written until one is attempted. */
 export async function archiveOf(
   uploads: readonly Upload[],
   places: readonly number[],

@@ -1,4 +1,7 @@
-/** Two groups that run the spec's workload, their archive, and a restore that composes the protocol's rules. */
+/**
+ * The environment of specs/backup/RegionRestore.tla: two groups that run the spec's workload, their
+ * archive, and a restore composed of the protocol's functions.
+ */
 import * as protocol from '../../../src/protocol/regionRestore.ts';
 import type { Mark, Slots, State } from '../../../src/protocol/regionRestore.ts';
 
@@ -30,7 +33,7 @@ export interface World {
   readonly archived: readonly Held[];
   readonly losses: number;
   readonly marker: State;
-  /** The marks that the passes have formed, and the numbers of those that are published. */
+  /** The marks that the passes have produced. `marks` lists the numbers of the published ones. */
   readonly observed: readonly Mark[];
   readonly marks: readonly number[];
   readonly result: Result;
@@ -99,7 +102,7 @@ export function seed(world: World, { g }: OfGroup): World | undefined {
   return withHeld(world, g, { first: slot, last: slot });
 }
 
-/** The order of src/services/backup/restorePlan.ts. */
+/** Applies the protocol's rules in the same order as src/services/backup/restorePlan.ts. */
 function restored(world: World, byClock: readonly number[], lower: Mark, upper: Mark): Result {
   const { model, archived } = world;
   if (protocol.missing(upper, lastSlots(world)).length > 0) return { status: 'refused' };

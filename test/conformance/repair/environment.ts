@@ -1,6 +1,6 @@
 /**
- * What surrounds the copies of a group, as actions of specs/repair/Repair.tla: damage and those who
- * find it, right or wrong, operators, and the copying itself.
+ * The environment's actions in specs/repair/Repair.tla: damage to a copy, true and false detections
+ * of damage, operator actions, and the rebuilding of a copy.
  */
 import { whole } from '../../../src/protocol/repair.ts';
 import type { State } from '../../../src/protocol/repair.ts';

@@ -1,6 +1,6 @@
 /**
- * The actions of specs/replication/Replication.tla that are calls of the code:
- * the environment carries out what each puts out.
+ * Runs the actions of specs/replication/Replication.tla that call production code, and applies
+ * their outputs to the environment.
  */
 import type { ReplicaId } from '../../../src/protocol/replication/ballot.ts';
 import { persisted } from '../../../src/protocol/replication/append.ts';
@@ -14,7 +14,7 @@ import type { CallState, Model, World } from './world.ts';
 import { ballotOf, callOf, each, none, nowOf, replicaOf } from './world.ts';
 import { viewOfValue } from './view.ts';
 
-/** Carries out a step of replica r; undefined where the code refuses it. */
+/** Runs a step of replica `r`. Returns undefined if the code disables it. */
 export function perform(
   world: World,
   r: ReplicaId,
@@ -26,7 +26,7 @@ export function perform(
   return settle(carryOut(world, r, fsynced(world.model, step)));
 }
 
-/** With an atomic fsync what was written is durable within the step. */
+/** If the model has `AtomicFsync`, makes the step's writes durable within the step. */
 function fsynced(model: Model, step: Step): Step {
   if (!model.atomicFsync || step.state.unsynced.length === 0) return step;
   const after = persisted(step.state, { writes: step.state.unsynced.length });
@@ -67,7 +67,7 @@ export function answered(
   return { status, since: late ? since : 0, value, late };
 }
 
-/** Drops the messages that can change nobody's state any more. */
+/** Drops the messages that can no longer change any replica's state. */
 export function settle(world: World): World {
   const kept = world.msgs.filter((message) => useful(world, message));
   return kept.length === world.msgs.length ? world : { ...world, msgs: kept };
@@ -102,7 +102,7 @@ export function init(model: Model): World {
   };
 }
 
-/** What the applied store of replica r holds: its log up to its commit. */
+/** Returns a reader for a replica's item store, which reflects its log up to the commit slot. */
 export function appliedOf(state: State): (key: string) => string | null {
   return (key) => {
     for (let slot = state.commit; slot > 0; slot -= 1) {
@@ -113,7 +113,7 @@ export function appliedOf(state: State): (key: string) => string | null {
   };
 }
 
-/** The calls of the last slots of a leader's log. */
+/** Returns a leader's deduplication table: the calls in the last `memory` slots of its log. */
 export function knownBy({ log }: State, { memory }: Model): KnownCalls {
   const forgotten = Math.max(0, log.length - memory);
   const slotOf = (call: string): number | undefined => {

@@ -1,6 +1,6 @@
 /**
- * The code's state for a state of specs/replication/Replication.tla, with all
- * clocks at 0: a deadline is then what is left of it.
+ * Decodes a state of specs/replication/Replication.tla into the code's state. All clocks are set to
+ * 0, so that a deadline equals the time remaining.
  */
 import type { TlaValue } from '../../../conformance/value/value.ts';
 import type { Command } from '../../../src/protocol/replication/commandLog.ts';
@@ -20,7 +20,7 @@ import { ballotOf, commandOf, each, none } from './world.ts';
 type Values = Readonly<Record<string, TlaValue>>;
 type Records = readonly Values[];
 
-/** The decoded form of each value of the model, kept by the value's identity. */
+/** Caches a decoder's results by the identity of its argument. */
 function kept<A extends object, R>(make: (value: A) => R): (value: A) => R {
   const known = new WeakMap<A, R>();
   return (value) => {
@@ -166,7 +166,7 @@ export function decode(model: Model, vars: Values): World {
   };
 }
 
-/** A function with an empty domain is the empty sequence. */
+/** In TLA+, a function with an empty domain is the empty sequence. */
 function callsOf(calls: TlaValue | undefined): Readonly<Record<string, CallState>> {
   return (Array.isArray(calls) ? {} : calls) as unknown as Readonly<Record<string, CallState>>;
 }

@@ -1,4 +1,4 @@
-/** What the clients of a group see: a call made, or a call ended. */
+/** Derives the client history from a step: the invocation or the completion of a call. */
 import type { HistoryEvent } from '../../../conformance/binding/binding.ts';
 import type { CallState, Op, World } from './world.ts';
 import { none } from './world.ts';
@@ -11,7 +11,7 @@ export function historyEvent(before: World, after: World): HistoryEvent | undefi
     const op = after.model.ops[c];
     if (was === undefined || is === undefined || op === undefined) continue;
     const isOpen = is.status === 'invoked' || is.status === 'taken';
-    // A client that asks again goes on with its call.
+    // A retry continues the same call, so it is not a new invocation.
     if (was.status === is.status || (isOpen && was.status !== 'idle')) continue;
     return is.status === 'invoked' ? invocation(c, op) : ended(c, op, is);
   }

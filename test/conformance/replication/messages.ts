@@ -1,4 +1,4 @@
-/** Whether two messages are the same one: the network is a set of them. */
+/** Message equality, which is needed because the network is a set of messages. */
 import { sameBallot } from '../../../src/protocol/replication/ballot.ts';
 import type { Command } from '../../../src/protocol/replication/commandLog.ts';
 import { sameCommand } from '../../../src/protocol/replication/commandLog.ts';

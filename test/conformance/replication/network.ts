@@ -1,7 +1,7 @@
 /**
- * The network of specs/replication/Replication.tla: a set from which a message
- * may be received at any time, any number of times, or never. A message that
- * can change no receiver's state any more is dropped (`Useful`).
+ * The network of specs/replication/Replication.tla: a set of messages, each of which may be
+ * received at any time, any number of times, or never. A message is dropped once it can no longer
+ * change any receiver's state (`Useful` in the spec).
  */
 import type { Ballot, ReplicaId } from '../../../src/protocol/replication/ballot.ts';
 import { compareBallots, sameBallot } from '../../../src/protocol/replication/ballot.ts';
@@ -10,13 +10,15 @@ import type { Message, SendOutput } from '../../../src/protocol/replication/stat
 import type { World } from './world.ts';
 import { nowOf, replicaOf } from './world.ts';
 
-/** What is left of a renewal, by the clock of the leader that sent it. */
+/**
+ * Returns the time remaining on a renewal or grant, by the clock of the leader that requested it.
+ */
 export function leftOf(world: World, message: Message & { type: 'renew' | 'grant' }): number {
   const elapsed = nowOf(world, message.ballot.replica) - message.sentAtMs;
   return Math.max(0, world.model.lease - elapsed);
 }
 
-/** Whom the leader of a ballot reaches. */
+/** Returns the replicas that the leader of a ballot can reach. */
 export function reach(world: World, ballot: Ballot): readonly ReplicaId[] {
   return world.model.reached[ballot.replica] ?? [];
 }
@@ -29,7 +31,7 @@ function reaches(world: World, from: ReplicaId, to: ReplicaId): boolean {
   return world.model.reached[from]?.includes(to) === true;
 }
 
-/** The messages of a type that may reach replica r. */
+/** Returns the messages of a type that can reach replica `r`. */
 export function deliverable<T extends Message['type']>(
   world: World,
   r: ReplicaId,
@@ -147,7 +149,7 @@ function usefulTo(
   }
 }
 
-/** A message must be addressed to those that the protocol means it for. */
+/** Throws unless a message is addressed to the recipients that the protocol prescribes. */
 export function checkAddress(world: World, sender: ReplicaId, output: SendOutput): void {
   const { message, to } = output;
   const direct =

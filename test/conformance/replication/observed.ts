@@ -1,4 +1,4 @@
-/** A world as the observer of src/protocol/replication/invariants.ts sees it. */
+/** Converts a `World` to the input of src/protocol/replication/invariants.ts. */
 import { invariants } from '../../../src/protocol/replication/invariants.ts';
 import type { Observed } from '../../../src/protocol/replication/invariants.ts';
 import type { World } from './world.ts';
@@ -32,7 +32,7 @@ export function observed(world: World): Observed {
   };
 }
 
-/** The names of the invariants that a world breaks. */
+/** Returns the names of the invariants that `world` violates. */
 export function broken(world: World): readonly string[] {
   const group = observed(world);
   return Object.keys(invariants).filter((name) => invariants[name]?.(group) === false);

@@ -1,17 +1,20 @@
 /**
- * Parts of the views of one model, one object for each content: most steps leave
- * most of a view as it was, and what is the same object is compared at no cost.
+ * Interns the parts of a model's views, so that equal content is one object. Most steps leave most
+ * of a view unchanged, and identical objects are compared at no cost.
  */
 import { memo } from '../../../conformance/value/value.ts';
 import type { TlaValue } from '../../../conformance/value/value.ts';
 
 export interface Part {
-  /** Equal keys = equal values; equal values made by `byIdentity` may have two keys. */
+  /** Equal keys imply equal values, but equal values from `byIdentity` may have different keys. */
   readonly key: string;
   readonly value: TlaValue;
 }
 
-/** Views of one model have few different parts; where they are too many, they start afresh. */
+/**
+ * A model normally has few distinct parts of each kind. At this limit, that kind's cache is
+ * cleared.
+ */
 const partsMax = 100_000;
 
 export class Sharing {
@@ -21,7 +24,7 @@ export class Sharing {
   readonly #frozen = memo(({ value }: { readonly value: TlaValue }) => value);
   #made = 0;
 
-  /** The part of this kind and content; made once. */
+  /** Returns the part with this kind and content, and calls `make` only if it is not cached. */
   of(kind: string, content: string, make: () => TlaValue): Part {
     let known = this.#parts.get(kind);
     if (known === undefined) this.#parts.set(kind, (known = new Map()));

@@ -1,6 +1,6 @@
 /**
- * The world as the variables of specs/replication/Replication.tla. What hangs
- * on no clock is computed once for each value of the code.
+ * Converts a `World` to the variables of specs/replication/Replication.tla. Parts that do not
+ * depend on a clock are cached by the identity of the code's value.
  */
 import { memo } from '../../../conformance/value/value.ts';
 import type { TlaValue } from '../../../conformance/value/value.ts';
@@ -26,7 +26,10 @@ export function viewOfValue(value: string | null): string {
   return value ?? none;
 }
 
-/** A write must be the one its call asked for; any other shows as a record. */
+/**
+ * A write that matches its call is shown as the call's name. Any other write is shown as a record,
+ * so that it differs from the spec.
+ */
 function viewOfCommand(ops: Readonly<Record<string, Op>>, command: Command): TlaValue {
   if (command.kind !== 'write') return command.kind;
   const { call, key, value } = command;
@@ -44,7 +47,7 @@ function bal(ballot: Ballot): number {
   return ballot.round;
 }
 
-/** Views of one model: its calls give the commands their names. */
+/** Creates the view functions of one model, whose calls give the commands their names. */
 export function viewsOf(ops: Readonly<Record<string, Op>>) {
   const command = (c: Command) => viewOfCommand(ops, c);
   const log = memo((l: CommandLog): TlaValue => l.slice(1).map(command));
@@ -84,7 +87,7 @@ export function viewsOf(ops: Readonly<Record<string, Op>>) {
       case 'commit':
         return { type: m.type, bal: bal(m.ballot), slot: m.slot };
       default:
-        throw new TypeError(`${m.type} hangs on a clock`);
+        throw new TypeError(`${m.type} depends on a clock`);
     }
   });
   const message = (world: World, m: Message): TlaValue => {
@@ -180,7 +183,7 @@ function partOfLog(v: Views, log: CommandLog): Part {
   return part;
 }
 
-/** One replica's variables; they hang on its clock only through its deadlines. */
+/** Returns one replica's variables. Only the deadlines depend on its clock. */
 function viewOfReplica(v: Views, state: State, now: number): ReplicaView {
   const known = replicaViews.get(state);
   if (known !== undefined && known.now === now) return known;
@@ -225,7 +228,7 @@ const replicaVariables = [
   'relinquished',
 ] as const;
 
-/** A variable's value for all replicas, from each one's. */
+/** Combines variable `i` of each replica into a function from replicas to values. */
 function ofAll(
   v: Views,
   replicas: readonly string[],

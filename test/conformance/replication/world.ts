@@ -1,8 +1,7 @@
 /**
- * A replication group and what surrounds it, as values: the replicas are the
- * real code, the rest is the environment of specs/replication/Replication.tla
- * (network, clients, clocks, crashes). `now`, the replicas' clocks, is
- * auxiliary: the spec counts down instead.
+ * The immutable state of a replication group. The replicas run production code, and the rest is the
+ * environment of specs/replication/Replication.tla (network, clients, clocks and crashes). `now`,
+ * the replicas' clocks, is auxiliary: the spec counts deadlines down instead.
  */
 import type { Ballot, ReplicaId } from '../../../src/protocol/replication/ballot.ts';
 import { noBallot } from '../../../src/protocol/replication/ballot.ts';
@@ -25,16 +24,20 @@ export interface Model {
   readonly leader: ReplicaId | undefined;
   readonly calls: readonly string[];
   readonly ops: Readonly<Record<string, Op>>;
+  /** The writes that are retried if no reply arrives. */
   readonly again: ReadonlySet<TlaValue>;
+  /** How many recent slots a leader deduplicates against. */
   readonly memory: number;
   readonly lease: number;
   readonly drift: number;
-  /** Whom each replica's messages may reach. */
+  /** For each replica, the replicas that its messages can reach. */
   readonly reached: Readonly<Record<ReplicaId, readonly ReplicaId[]>>;
   readonly atomicFsync: boolean;
   readonly suspendable: ReadonlySet<TlaValue>;
+  /** The leaders that may be asked to hand over. */
   readonly yielding: ReadonlySet<TlaValue>;
   readonly crashable: ReadonlySet<TlaValue>;
+  /** The replicas whose commit slot may survive a crash. */
   readonly keeping: ReadonlySet<TlaValue>;
   readonly crashLimit: number;
 }
@@ -65,7 +68,7 @@ export function valueWrittenBy({ kind }: Op, call: string): string | null {
   return kind === 'delete' ? null : call;
 }
 
-/** The commands of the spec are names: a call's, for the write it makes. */
+/** Decodes a command. The spec represents a write by the name of the call that made it. */
 export function commandOf(model: Model, name: string): Command {
   const op = model.ops[name];
   return op === undefined
@@ -154,7 +157,7 @@ function readModel(constants: Constants): Model {
   };
 }
 
-/** The same value for each name. */
+/** Builds a record with an entry for each name. */
 export function each<T>(
   names: readonly string[],
   value: (name: string) => T,

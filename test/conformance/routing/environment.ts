@@ -1,6 +1,7 @@
 /**
- * What surrounds routers and the metadata service, as actions of specs/routing/Routing.tla: groups that
- * split, and tell every instance, and clients that read page after page.
+ * The environment's actions in specs/routing/Routing.tla: groups that split and notify every
+ * metadata instance, and clients that read a range page by page. A "place" in the spec is a key
+ * hash.
  */
 import { ownerOf, owns, split as splitRange } from '../../../src/protocol/split.ts';
 import type { Owner, Owners, Range } from '../../../src/protocol/split.ts';
@@ -9,7 +10,10 @@ import type { Call, State } from '../../../src/protocol/routing.ts';
 import { hasKeys } from '../../../src/services/node/serving/owned.ts';
 import { itemMark, tableIdLength } from '../../../src/storage/placement.ts';
 
-/** A range read under way goes on from there; null: it is at its end. `group`: as of a call. */
+/**
+ * A range read in progress. `from` is where it continues, or null once it has finished. `group` is
+ * the group that it was redirected to, or 0, as in a `Call`.
+ */
 interface Read {
   readonly from: string | null;
   readonly group: number;
@@ -17,21 +21,21 @@ interface Read {
 
 export interface Router {
   readonly state: State;
-  /** Undefined: it is at none. */
+  /** The write in progress, if any. */
   readonly call: Call | undefined;
   readonly read: Read;
-  /** What the range read has seen. */
+  /** The key hashes that the range read has returned so far. */
   readonly seen: readonly string[];
 }
 
 export interface World {
-  /** Of the groups that are there, by their numbers. */
+  /** The range of each existing group, by group number. */
   readonly ranges: ReadonlyMap<number, Range>;
   readonly news: readonly { readonly to: string; readonly owner: Owner }[];
   readonly memds: Readonly<Record<string, Owners>>;
   readonly routers: Readonly<Record<string, Router>>;
   readonly asks: readonly { readonly router: string; readonly place: string }[];
-  /** By places: the group that has the last acknowledged write. */
+  /** For each key hash, the group that holds the last acknowledged write. */
   readonly acked: Readonly<Record<string, number>>;
   readonly bounds: {
     readonly places: readonly string[];
@@ -51,7 +55,7 @@ export function split(
 ): World | undefined {
   const { ranges, memds, acked } = world;
   const range = ranges.get(g);
-  // Numbers are counted up.
+  // Groups are numbered consecutively.
   if (range === undefined || c !== ranges.size + 1) return undefined;
   const ask = { generation: range.generation, at, group: c, members: [] };
   const halves = splitRange(range, ask);
@@ -80,7 +84,10 @@ export function withRouter(world: World, r: string, change: Partial<Router>): Wo
   return { ...world, routers: { ...routers, [r]: { ...routers[r]!, ...change } } };
 }
 
-/** Where a range read goes next; undefined: this router reads none. */
+/**
+ * Returns the range of the group that the next page is requested from, or undefined if the router
+ * is not reading.
+ */
 function pageOf(world: World, r: string): Range | undefined {
   const { state, read } = world.routers[r]!;
   if (read.from === null || !world.bounds.readers.has(r)) return undefined;
@@ -88,11 +95,14 @@ function pageOf(world: World, r: string): Range | undefined {
   return world.ranges.get(read.group === 0 ? known : read.group);
 }
 
-/** null: after all places. */
+/** Returns the first key with this hash. Null yields a key after all hashes. */
 const keyAt = (place: string | null): string =>
   itemMark + '0'.repeat(tableIdLength) + (place ?? '\u007f');
 
-/** A request names the end that its router believes in: a page goes as far as the group lets one go. */
+/**
+ * Reads one page. A request names the end that its router has cached, so the page extends as far as
+ * the group allows.
+ */
 export function readPage(world: World, r: string): World | undefined {
   const { read, seen } = world.routers[r]!;
   const range = pageOf(world, r);
@@ -104,7 +114,7 @@ export function readPage(world: World, r: string): World | undefined {
   return withRouter(world, r, { read: { from: until, group: 0 }, seen: [...seen, ...page] });
 }
 
-/** As of a write. */
+/** Redirects a page request in the same way as a write. */
 export function redirectPage(world: World, r: string): World | undefined {
   const { state, read } = world.routers[r]!;
   const range = pageOf(world, r);

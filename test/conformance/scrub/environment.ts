@@ -1,4 +1,4 @@
-/** What surrounds a scrub, as actions of specs/scrub/Scrub.tla: the log, its archive, and damage. */
+/** The environment's actions in specs/scrub/Scrub.tla: log growth, archiving and bit flips. */
 import type { World } from './group.ts';
 
 export function choose(world: World): World | undefined {

@@ -1,6 +1,7 @@
 /**
- * The world of one scrub: a log that grows, an archive that follows, and copies that are right, or
- * differ by a flipped bit, by the bug of the code that applies, or by both.
+ * The state of a scrubbed group: a growing log, an archive that trails it, and the replicas'
+ * copies. A copy is correct, or differs because of a flipped bit, a bug in applying the log, or
+ * both.
  */
 import type { Replica, Scrubber } from '../../../src/protocol/scrub.ts';
 
@@ -26,7 +27,7 @@ export function replicaOf({ replicas }: World, r: string): Replica {
   return found;
 }
 
-/** What a checksum over the copy of r tells. */
+/** Returns an abstract checksum of the copy on replica `r`. */
 export function copyOf(world: World, r: string): string {
   const { applied } = replicaOf(world, r);
   const isBuggy = world.bounds.buggy.some((position) => position <= applied);

@@ -1,7 +1,7 @@
 /**
- * The groups whose ranges split, as actions of specs/split/Split.tla: the logs of the parent and of its
- * children, their members and leaders, and what clients have seen. A majority takes a step at once,
- * where the code of its replicas lets it.
+ * The actions of specs/split/Split.tla: the logs of the parent and its children, their members and
+ * leaders, and what clients have observed. A majority takes each step atomically, provided that the
+ * replicas' production code allows it. A "place" in the spec is a key hash.
  */
 import * as epoch from '../../../src/protocol/membership/epoch.ts';
 import type { State } from '../../../src/protocol/membership/state.ts';
@@ -24,7 +24,7 @@ interface Written {
   readonly write: string;
   readonly at: number;
 }
-/** By place. */
+/** The writes to each item, by key hash. */
 export type Items = Readonly<Record<string, readonly Written[]>>;
 
 export interface ChildState {
@@ -45,10 +45,10 @@ export interface World {
   readonly term: number;
   readonly leased: boolean;
   readonly limit: number;
-  /** Sorted, as those that have forked are: their order is no part of a state. */
+  /** Sorted, like the lists in `forked`, because the order is not part of the state. */
   readonly members: readonly string[];
   readonly applied: Readonly<Record<string, number>>;
-  /** By the child's number, as all that follows. */
+  /** `forked` and `child` are indexed by the child's group number. */
   readonly forked: Readonly<Record<number, readonly string[]>>;
   readonly child: Readonly<Record<number, ChildState>>;
   readonly known: Owners;
@@ -58,7 +58,7 @@ export interface World {
 export const nothing = ({ places }: Pick<World, 'places'>): Items =>
   Object.fromEntries(places.map((place) => [place, []]));
 
-/** What the parent says of itself after so many slots. */
+/** Returns the parent's key range after `slots` slots. */
 export function rangeAt({ whole, log }: World, slots: number): Range {
   const last = log.slice(0, slots).findLast((entry) => entry.type === 'split');
   return last?.range ?? whole;
@@ -81,13 +81,13 @@ function commandOf({ placeOf }: World, entry: Entry): Write {
 const commandsOf = (world: World): CommandLog =>
   CommandLog.of(world.log.map((entry) => commandOf(world, entry)));
 
-/** The same as its leader sees it, who decides a write. */
+/** Returns the parent's key range as its leader sees it when it evaluates a write. */
 export function rangeSeen(world: World): Range {
   const applied = (): string => rangeText(rangeAt(world, world.commit));
   return readRange(valueAt({ log: commandsOf(world), commit: world.commit }, rangeKey, applied)!);
 }
 
-/** 0: none is committed. */
+/** Returns the slot of the committed split that creates `child`, or 0 if there is none. */
 function splitSlot({ log, commit }: World, child: number): number {
   const isOf = (entry: Entry): boolean =>
     entry.type === 'split' && entry.range.child?.group === child;
@@ -101,7 +101,7 @@ function item({ log, placeOf }: World, place: string, slots: number): readonly W
   });
 }
 
-/** The writes that a child knows of, which splits off at a slot. */
+/** Returns the writes in the deduplication table of a child that splits off at `slot`. */
 function inherited(world: World, slot: number): readonly string[] {
   const ofParent = new Tokens();
   ofParent.follow(commandsOf(world), world.commit);
@@ -136,8 +136,9 @@ const knownTo = (world: World, replica: string): number =>
   isDeposed(world, replica) ? world.limit : world.commit;
 
 /**
- * A leader applies as it commits: one that has applied less than is chosen has found the rest at its election.
- * The others hold one slot more than it knows to be chosen.
+ * Builds a leader's state. A leader applies entries as it commits them, so if it has applied less
+ * than is chosen, it recovered the rest in its election. The followers hold one slot more than the
+ * leader knows to be chosen.
  */
 function leaderState(world: World, id: string, applied: number): State {
   const barrier = knownTo(world, id);
@@ -181,7 +182,9 @@ export function read(world: World, replica: string, place: string): World | unde
   return { ...world, shown: { ...shown, [place]: item(world, place, applied) } };
 }
 
-/** A member of a child that is split off, after those that are there have tried to elect it. */
+/**
+ * Returns the state of a member of a split-off child after the running members tried to elect it.
+ */
 function candidateOf(world: World, child: number): State | undefined {
   const slot = splitSlot(world, child);
   const { members } = rangeAt(world, slot).child!;
@@ -248,12 +251,15 @@ export function readThere(world: World, child: number, place: string): World | u
   return { ...world, shown: { ...world.shown, [place]: world.child[child]!.items[place]! } };
 }
 
-/** Those of a replica, which a node asks what to tell clients and the metadata service. Nothing else is asked. */
+/**
+ * Returns a replica's call handler. A node reads the range from it to report to clients and the
+ * metadata service. Nothing else may be used.
+ */
 function callsOf(world: World, replica: string): Calls {
   const applied = world.applied[replica]!;
   const { leaders, term } = world;
   const never = (): never => {
-    throw new Error('only the range is asked for');
+    throw new Error('only the range may be read');
   };
   const state = (): State => {
     const leader = leaderState(world, replica, applied);

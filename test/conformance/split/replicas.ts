@@ -1,6 +1,6 @@
 /**
- * Replicas as the protocol has them, for the steps that specs/split lets a majority take at once: whether such a
- * step is taken is decided by the code that takes it in a region.
+ * Builds real replica states for the steps that a majority takes atomically in specs/split, so that
+ * production code decides whether each step is enabled.
  */
 import { begin } from '../../../src/protocol/birth.ts';
 import type { ForkedFacts } from '../../../src/protocol/birth.ts';
@@ -15,7 +15,7 @@ import { CommandLog } from '../../../src/protocol/replication/commandLog.ts';
 import { beginning, ItemsLost } from '../../../src/services/replica/replicaOptions.ts';
 import { contentKey } from '../contentKey.ts';
 
-/** Time stands still: a lease holds, or it is not there. */
+/** Time does not advance, so a lease is either valid or absent. */
 export const nowMs = 0;
 const untilMs = 1;
 const times = { leaseMs: 0, driftMs: 0 };
@@ -26,17 +26,17 @@ export interface Leading {
   readonly id: string;
   readonly members: readonly string[];
   readonly log: CommandLog;
-  /** It applies what it commits, in the same step. */
+  /** The commit slot. A leader applies entries in the same step that commits them. */
   readonly commit: number;
-  /** So much it has found when it was elected. */
+  /** The number of slots that the leader recovered in its election. */
   readonly barrier: number;
-  /** So much all others hold. */
+  /** The number of slots that every follower holds. */
   readonly held: number;
-  /** The lease of one before it may hold. */
+  /** Whether the previous leader's lease may still be valid. */
   readonly waits: boolean;
 }
 
-/** A leader with its lease. */
+/** Returns the state of a leader that holds its lease. */
 export function leading({ id, members, log, commit, barrier, held, waits }: Leading): State {
   const ballot = { epoch: 1, round: 1, replica: id };
   const ofAll = (value: number): Record<string, number> =>
@@ -49,7 +49,10 @@ export function leading({ id, members, log, commit, barrier, held, waits }: Lead
   } satisfies Partial<State>);
 }
 
-/** A member of a child, from what it wrote down when it forked, and from items up to the slot `applied`. */
+/**
+ * Starts a member of a child from the state that it persisted at the fork, with its items applied
+ * up to slot `applied`.
+ */
 export function started(facts: ForkedFacts, applied: number, isNew: boolean): State {
   const image = { ...facts, log: CommandLog.of([], facts.base), tokens: [] };
   const items = { applied, apply: () => undefined, copy: () => undefined };
@@ -61,13 +64,16 @@ export function started(facts: ForkedFacts, applied: number, isNew: boolean): St
 
 export interface Family {
   readonly members: readonly string[];
-  /** Those of them that have the items. */
+  /** The members that have the child's items. */
   readonly forked: readonly string[];
-  /** Of the split. */
+  /** The slot of the split. */
   readonly slot: number;
 }
 
-/** At worst the others have the child in their logs, too: a crash took their items back. */
+/**
+ * Starts the members that are able to run. In the worst case, the members that have not forked also
+ * have the child in their logs, because a crash rolled back only their items.
+ */
 function present({ members, forked, slot }: Family): Map<string, State> {
   const states = new Map<string, State>();
   for (const id of members) {
@@ -87,7 +93,7 @@ function receive(state: State, message: Message): Step | undefined {
   return message.type === 'accepted' ? epoch.receiveAccepted(state, { message }) : undefined;
 }
 
-/** What a step writes is durable at once, and what it sends comes to all who are there. */
+/** Applies a step. Its writes are durable at once, and its messages reach every running member. */
 function perform(states: Map<string, State>, step: Step | undefined): void {
   if (step === undefined) return;
   const { state, outputs } = step;
@@ -110,10 +116,13 @@ function stand(family: Family): State | undefined {
   return states.get(id);
 }
 
-/** Thousands of states have the same few families. */
+/** A cache, because thousands of states share a few distinct child groups. */
 const candidates = new Map<string, State | undefined>();
 
-/** The first member of a child that is there, after it has stood for election; undefined: none is. */
+/**
+ * Returns the state of a child's first running member after it has campaigned, or undefined if no
+ * member is running.
+ */
 export function candidate(family: Family): State | undefined {
   const key = contentKey(family);
   if (!candidates.has(key)) candidates.set(key, stand(family));

@@ -1,4 +1,7 @@
-/** Groups that are written to and split, and a client that reads shards as AWS tells it to. */
+/**
+ * The environment of the streams spec: groups that take writes and split, and a client that reads
+ * shards in the order that AWS prescribes.
+ */
 import { shards } from '../../../src/protocol/streams.ts';
 import type { Group, ShardName } from '../../../src/protocol/streams.ts';
 
@@ -11,7 +14,7 @@ type Record = {
 
 export interface World {
   readonly writesMax: number;
-  /** The number of each is its first place. */
+  /** Each group's number is its first key hash (a "place" in the spec). */
   readonly groups: readonly (Group & { readonly slot: number })[];
   readonly records: readonly Record[];
   readonly cursors: readonly (ShardName & { readonly slot: number })[];

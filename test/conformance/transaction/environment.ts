@@ -1,6 +1,6 @@
 /**
- * What stands around the transactions of the models: groups that split, and time. What a split takes along
- * follows from the keys under which a group keeps it, so these are the store's own.
+ * The environment of the transaction models: group splits and time. The storage keys determine what
+ * a split copies to the child, so this file uses the store's real keys.
  */
 import type { KeyValue } from '../../../src/protocol/replication/commandLog.ts';
 import type { Range } from '../../../src/protocol/split.ts';
@@ -21,7 +21,7 @@ export interface Bounds {
   readonly TimeMax: number;
 }
 
-/** What the coordinators of one transaction know together. */
+/** The combined knowledge of all coordinators of one transaction. */
 export interface Progress {
   readonly phase: 'new' | 'preparing' | 'decided';
   readonly votes: readonly string[];
@@ -35,7 +35,7 @@ export interface Reading {
   readonly isWritten: boolean;
 }
 
-/** Keys, groups, tokens and transactions count from 1. */
+/** Keys, groups, tokens and transactions are numbered from 1. */
 export interface World {
   readonly bounds: Bounds;
   readonly items: readonly Omit<State, 'floor'>[];
@@ -50,10 +50,13 @@ export interface World {
 
 const table = '0'.repeat(tableIdLength);
 
-/** Its number is its place. */
+/** A key's number doubles as its key hash. */
 const keyOf = (k: number): string => `${itemMark}${table}${k}`;
 
-/** Undefined: the group is not there yet. The upper keys are the last ones. */
+/**
+ * Returns a group's key range, or undefined if it does not exist yet. The keys in `Upper` sort
+ * last.
+ */
 function rangeOf({ owner }: World, group: number): Range | undefined {
   const at = owner.includes(2) ? String(owner.indexOf(2) + 1) : null;
   const own = { table, group, generation: at === null ? 1 : 2, child: null };
@@ -61,13 +64,13 @@ function rangeOf({ owner }: World, group: number): Range | undefined {
   return at === null ? undefined : { ...own, from: at, until: null };
 }
 
-/** Whether a group takes the steps for an item. */
+/** Returns whether a group owns item `k`. */
 export function answersFor(world: World, group: number, k: number): boolean {
   const range = rangeOf(world, group);
   return range !== undefined && hasKey(range, keyOf(k));
 }
 
-/** All that the one group has before it splits. */
+/** Returns everything that the single group stores before it splits. */
 function stored({ items, floors }: World): readonly KeyValue[] {
   const untouched = { ...init, holder: undefined };
   return items.flatMap((item, i) => {
@@ -77,7 +80,7 @@ function stored({ items, floors }: World): readonly KeyValue[] {
   });
 }
 
-/** The child has what stands at its places, and all fences. */
+/** Splits the group. The child receives the records in its hash range, and all fences. */
 export function split(world: World): World | undefined {
   const { Upper } = world.bounds;
   if (![...Upper].some((k) => world.owner[k - 1] === 1)) return undefined;

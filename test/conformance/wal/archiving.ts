@@ -1,4 +1,7 @@
-/** Wal's Upload by production code: the archiver selects the entries, and the archive encodes them. */
+/**
+ * Runs the spec's Upload action with production code: the archiver selects the entries, and the
+ * archive encodes them.
+ */
 import { CommandLog, sameCommand } from '../../../src/protocol/replication/commandLog.ts';
 import type { Command } from '../../../src/protocol/replication/commandLog.ts';
 import { commandOf } from '../../../src/services/node/archiving/archivedCommand.ts';

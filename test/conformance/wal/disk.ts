@@ -1,7 +1,9 @@
 /**
- * The world of one write-ahead log: its disk as the page cache shows it, what of that is synced, the
- * archive, and what was acknowledged. Checksums are flags: one is right for a body if both are the
- * same. What must hold: the disk changes only by the code's outputs, a crash, or damage.
+ * The state around one write-ahead log: its file as the page cache shows it, how much of it is
+ * synced, the archive, and what was acknowledged. Bodies and checksums are abstracted to flags, and
+ * a checksum matches a body if the two flags are equal.
+ *
+ * Invariant: The disk changes only through the code's outputs, a crash, or damage.
  */
 import type {
   Limits,
@@ -29,12 +31,12 @@ export interface World {
   readonly bounds: Bounds;
   readonly log: State;
   readonly file: readonly DiskRecord[];
-  /** Of the file's first record: kept apart, as a file has a name. */
+  /** The position of the file's first record. It is stored separately, as in a real file's name. */
   readonly start: number;
   readonly synced: number;
   readonly acked: number;
   readonly archive: Readonly<Record<number, 'none' | Flag>>;
-  /** What the archive's manifest lists. */
+  /** The segments listed in the archive's manifest. */
   readonly listed: readonly number[];
   readonly crashes: number;
   readonly flips: number;
@@ -42,7 +44,7 @@ export interface World {
 
 export const lastOf = ({ start, file }: World): number => start + file.length - 1;
 
-/** The file as the code reads it: every record with the verdict of its checksum. */
+/** Reads the file as the code does: every record, with the result of verifying its checksum. */
 export function readBack({ start, file }: World): ReadRecord[] {
   return file.map(({ body, sum, through, whole }, index) => {
     const valid = whole && body === sum;
@@ -57,7 +59,7 @@ const written = ({ body, sum, through }: LogRecord): DiskRecord => ({
   whole: true,
 });
 
-/** The positions of a segment. */
+/** Returns the log positions that a segment covers. */
 export const rangeOf = ({ segmentSize }: Bounds, segment: number): Range => ({
   from: (segment - 1) * segmentSize + 1,
   to: segment * segmentSize,
@@ -65,7 +67,7 @@ export const rangeOf = ({ segmentSize }: Bounds, segment: number): Range => ({
 
 const segmentOf = ({ segmentSize }: Bounds, { to }: Range): number => to / segmentSize;
 
-/** Performs one output on disk and archive. */
+/** Applies one of the code's outputs to the disk and the archive. */
 export function perform(world: World, output: Output): World {
   switch (output.kind) {
     case 'persist':

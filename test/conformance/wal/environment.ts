@@ -11,7 +11,10 @@ function subsets(list: readonly number[]): number[][] {
   return subsets(rest).flatMap((subset) => [subset, [head, ...subset]]);
 }
 
-/** All that a crash may leave of the file: of what is not synced, any part, damaged or not. */
+/**
+ * Returns every file that a crash may leave: any prefix of the unsynced records may survive, and
+ * each may be damaged.
+ */
 function remains({ file, start, synced }: World): DiskRecord[][] {
   const found: DiskRecord[][] = [];
   for (let kept = synced; kept < start + file.length; kept += 1) {

@@ -1,6 +1,7 @@
 /**
- * What production keeps of a damaged log. LogReading classifies the damage and withholds what follows
- * it, DamageMap says whether the tail may be dropped, and logRepair patches the other records.
+ * Salvages a damaged log with production code. `LogReading` classifies the damage and withholds the
+ * records after it, `DamageMap` decides whether the tail may be dropped, and logRepair patches the
+ * other records.
  */
 import * as logRepair from '../../../src/protocol/logRepair.ts';
 import { DamageMap } from '../../../src/storage/log/damageMap.ts';
@@ -33,7 +34,7 @@ function headerOf(
   return { ...fields, slot: 0, back: 0, before, previous: 0, bodySum: 0, bodyLength: 0, sum: 0 };
 }
 
-/** Appends one of the log's own records, after a sync of everything before it. */
+/** Appends one of the log's bookkeeping records, after a sync of everything before it. */
 function append(reading: LogReading, kind: number, body: Buffer): void {
   const { position } = reading.chain;
   const header = headerOf({ group: noGroup, kind, position, through: position - 1 });
