@@ -1,20 +1,23 @@
-/** For each rule of docs/triad/operating/alerts.yml a trouble that raises it, and the nearest thing that does not. */
+/**
+ * For each rule in docs/triad/operating/alerts.yml, metrics that trigger it and a near miss that
+ * does not.
+ */
 import type { Rule } from '../../src/services/availability/alarms.ts';
 import { RequestTimes } from '../../src/services/node/serving/requestTimes.ts';
 import type { CallKind } from '../../src/services/node/serving/requestTimes.ts';
 import type { Response } from '../../src/services/requests/requestCodec.ts';
 
-/** By their names and labels; a value for each minute, in promtool's notation. */
+/** Time series by name and labels, with one value per minute in promtool's notation. */
 export type Series = Readonly<Record<string, string>>;
 
 export interface AlertCase {
-  /** It fires after so many minutes of its trouble, and no sooner. */
+  /** The alert fires after exactly this many minutes of the fault. */
   readonly minutes: number;
   readonly trouble: Series;
   readonly harmless: Series;
 }
 
-/** The longest that any rule waits. */
+/** The longest `for` duration of any rule. */
 const minutesMax = 120;
 const stays = (value: number): string => `${value}x${minutesMax}`;
 const never = `_x${minutesMax}`;
@@ -23,7 +26,7 @@ const canary = 'triad_canary_silent_seconds{zone="z1"}';
 
 type Answers = readonly [count: number, kind: CallKind, status: Response['status'], tookMs: number];
 
-/** What a node's own page says where it gives these answers each minute. */
+/** Returns the series that a node exports if it sends these responses every minute. */
 function answering(...all: readonly Answers[]): Series {
   const times = new RequestTimes();
   for (const [count, ...answer] of all) for (let i = 0; i < count; i += 1) times.note(...answer);
@@ -34,7 +37,7 @@ function answering(...all: readonly Answers[]): Series {
   return Object.fromEntries(counted.map(([, name = '', value]) => [name, `0+${value}x20`]));
 }
 
-/** Each case changes some of these. */
+/** The metrics of a healthy region. Each case overrides some of them. */
 export const wellRegion: Series = {
   triad_nodes: stays(4),
   triad_nodes_up: stays(4),
@@ -51,7 +54,7 @@ const gauge = (name: string, bad: number, good: number, minutes = 0): AlertCase 
   harmless: { [name]: stays(good) },
 });
 
-/** An alarm that has ended is no longer told. */
+/** An alarm that has cleared is no longer exported, so its series goes stale. */
 function alarm(rule: Rule): AlertCase {
   const name = `triad_alarm{rule="${rule}",subject="orders",op="read"}`;
   return { minutes: 0, trouble: { [name]: stays(1) }, harmless: { [name]: '1 stale' } };
@@ -94,7 +97,7 @@ export const alertCases: Readonly<Record<string, AlertCase>> = {
   },
   TriadLogScrubLate: gauge('triad_log_scrub_age_seconds', 1.1 * daySeconds, daySeconds),
   TriadArchiveFailing: gauge('triad_archive_failing', 1, 0, 10),
-  // A rate needs two samples: these two wait a minute longer than their rules say.
+  // A rate needs two samples, so the next two alerts fire a minute later than their rules specify.
   TriadRequestsFail: {
     minutes: 6,
     trouble: answering(

@@ -1,6 +1,6 @@
 /**
- * The alert rules and the dashboard fit the program: they name metrics that there are, and Prometheus's own tool
- * reads the pages, and fires each rule for its trouble alone.
+ * Checks the alert rules and the dashboard against the program. They must name metrics that exist,
+ * promtool must accept the metrics pages, and each rule must fire only for its own fault.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -29,7 +29,7 @@ const drawn = panels.flatMap(({ targets }) => targets.map(({ expr }) => expr));
 const hasPromtool = spawnSync('promtool', ['--version']).status === 0;
 
 const data = mkdtempSync(join(tmpdir(), 'triad-alerts-'));
-/** Of the control plane, a metadata instance, the nodes and an endpoint. */
+/** The metrics pages of the control plane, a metadata instance, the nodes and an endpoint. */
 let pages: readonly string[];
 let status: string;
 
@@ -53,8 +53,8 @@ beforeAll(async () => {
 });
 afterAll(() => rmSync(data, { recursive: true }));
 
-describe('the alert rules, and the dashboard', () => {
-  it('name metrics that a region has, which is found by its folder', () => {
+describe('the alert rules and the dashboard', () => {
+  it('use only metrics that a running region exports, and status finds that region by its folder', () => {
     expect(status).toMatch(/^region local\n/);
     const known = new Set(pages.join('\n').match(/(?<=^|^# TYPE )triad_\w+/gm));
     const named = rules.flatMap(
@@ -68,7 +68,7 @@ describe('the alert rules, and the dashboard', () => {
     expect(pages.join('\n')).toMatch(/^triad_requests_total\{op="put",status="ok"\} [1-9]/m);
   });
 
-  it('each say what is wrong, how grave it is, and what to do', () => {
+  it('give every alert a severity, a summary and a next step', () => {
     for (const rule of rules) {
       expect(rule).toMatch(
         /severity: (page|ticket) \}\n {8}annotations:\n {10}summary: .+\n {10}next: .+/,
@@ -76,12 +76,12 @@ describe('the alert rules, and the dashboard', () => {
     }
   });
 
-  it('each have a case', () => {
+  it('have a test case for every alert', () => {
     expect(Object.keys(alertCases)).toEqual(rules.map((rule) => rule.split('\n')[0]));
   });
 });
 
-/** These alerts fire at that minute, and no others. */
+/** A promtool check that exactly these alerts are firing at `minute`. */
 const firing = (minute: number, ...alerts: readonly string[]): object => ({
   expr: 'count by (alertname) (ALERTS{alertstate="firing"})',
   eval_time: `${minute}m`,
@@ -105,7 +105,7 @@ function groupsOf([alert, { minutes, trouble, harmless }]: [string, AlertCase]):
   ];
 }
 
-/** JSON is YAML. */
+/** Writes a YAML file. JSON is valid YAML. */
 function written(name: string, content: object): string {
   writeFileSync(join(data, name), JSON.stringify(content));
   return join(data, name);
@@ -114,25 +114,25 @@ function written(name: string, content: object): string {
 const promtool = (args: readonly string[], input = '') =>
   execa('promtool', args, { input, reject: false, all: true });
 
-describe.skipIf(!hasPromtool)('promtool (skipped without it; Debian: prometheus)', () => {
-  it('takes the rules, and the queries of the dashboard', async () => {
+describe.skipIf(!hasPromtool)('promtool (skipped if not installed; Debian package: prometheus)', () => {
+  it("accepts the rules and the dashboard's queries", async () => {
     const recorded = drawn.map((expr, i) => ({ record: `panel_${i}`, expr }));
     const dashboard = written('drawn.yml', { groups: [{ name: 'drawn', rules: recorded }] });
     const { exitCode, all } = await promtool(['check', 'rules', rulesFile, dashboard]);
     expect(exitCode, all).toBe(0);
   });
 
-  it('takes the page of each kind of process', async () => {
+  it('accepts the metrics page of each kind of process', async () => {
     const told = await Promise.all(
       pages.slice(0, 3).map((page) => promtool(['check', 'metrics'], page)),
     );
-    // prom-client names three gauges so, and dashboards for Node know them by these names.
+    // prom-client gives three gauges this suffix, and Node dashboards rely on those names.
     const known = /^nodejs_active_\w+_total non-counter metrics should not have "_total" suffix$/;
     const faults = told.flatMap(({ all }) => all.split('\n')).filter((line) => line !== '');
     expect(faults.filter((line) => !known.test(line))).toEqual([]);
   });
 
-  it('fires each rule for its trouble alone, and not before its time', async () => {
+  it('fires each rule only for its own fault, and not early', async () => {
     const tests = Object.entries(alertCases).flatMap(groupsOf);
     const file = written('cases.yml', {
       rule_files: [rulesFile],

@@ -1,6 +1,6 @@
 /**
- * A region of real processes is backed up, goes on, and is restored: it is what it was at the
- * backup, whole, and nothing of what came later is mixed into it.
+ * Backs up a region of real processes, writes more data, and restores it. The restored region must
+ * hold exactly the data from the time of the backup.
  */
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -56,7 +56,7 @@ const getAll = (client: Client): Promise<unknown[]> =>
 
 describe('a backup', () => {
   it(
-    'is refused while the region runs, and made of one that is stopped',
+    'is refused while the region runs, and succeeds once it is stopped',
     { timeout: limitMs },
     async () => {
       await running(data, async (client) => {
@@ -73,7 +73,7 @@ describe('a backup', () => {
     },
   );
 
-  it('is what a restored region holds, whatever came later', { timeout: limitMs }, async () => {
+  it('restores the data from the time of the backup, without later writes', { timeout: limitMs }, async () => {
     const restored = join(root, 'restored');
     await restore({ data: restored, backup });
     await running(restored, async (client) => {
@@ -83,7 +83,7 @@ describe('a backup', () => {
     });
   });
 
-  it('that lost a byte or a file makes no region', { timeout: limitMs }, async () => {
+  it('with a corrupted or missing file cannot be restored', { timeout: limitMs }, async () => {
     const damaged = join(root, 'none');
     const files = await filesBelow(join(backup, 'n2'));
     for (const name of files) {
@@ -101,7 +101,7 @@ describe('a backup', () => {
     }
   });
 
-  it('of too few nodes makes no region, one that lacks a minority does', async () => {
+  it('can be restored without a minority of its nodes, but not without a majority', async () => {
     rmSync(join(backup, 'n1.manifest'));
     const data = join(root, 'two');
     expect((await restore({ data, backup })).missing).toEqual(['n1']);

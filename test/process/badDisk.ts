@@ -1,6 +1,6 @@
 /**
- * Disks that fail under real processes: a small one that fills up, an fsync that fails or takes
- * long, a log with a flipped bit. Each says whether this machine can do it.
+ * Disk faults for real processes: a small disk that fills up, an fsync that fails or is slow, and a
+ * flipped bit in a log. `canMount` and `canTrace` report whether this machine supports them.
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -11,7 +11,10 @@ import { scanSegment } from '../../src/storage/log/segment.ts';
 
 const megabyte = 1 << 20;
 
-/** A file system of so many MB at a folder that it makes; undefined where it cannot be mounted. */
+/**
+ * Creates `folder` and mounts a small tmpfs on it. Returns a function that unmounts it, or
+ * undefined if mounting fails.
+ */
 export function mountSmall(folder: string, megabytes: number): (() => void) | undefined {
   mkdirSync(folder, { recursive: true });
   try {
@@ -23,7 +26,7 @@ export function mountSmall(folder: string, megabytes: number): (() => void) | un
   return () => execFileSync('umount', ['-l', folder]);
 }
 
-/** Takes all the room that is left in a folder; gives what frees it again. */
+/** Uses up all free space in a folder. Returns a function that frees it again. */
 export function fill(folder: string): () => void {
   const path = join(folder, 'filler');
   for (let size = megabyte; size >= 1; size = Math.floor(size / 2)) {
@@ -54,18 +57,18 @@ export const canTrace = ((): boolean => {
 })();
 
 /**
- * From now on what `inject` says befalls the fsyncs of a process (strace's words). Gives what ends
- * it; it ends by itself with the process.
+ * Injects a fault into a process's fsyncs, with `inject` in strace's syntax. Returns a function
+ * that stops the injection, which also stops when the process exits.
  */
 export async function onFsync(pid: number, inject: string): Promise<() => Promise<void>> {
-  // The log's writes are fsyncs as well.
+  // The log uses synchronous writes, so they count as fsyncs too.
   const calls = 'fsync,fdatasync,pwrite64';
   const args = ['-f', '-o', '/dev/null', '-e', `trace=${calls}`, '-e', `inject=${calls}:${inject}`];
   const tracer = spawn('strace', [...args, '-p', String(pid)], {
     stdio: ['ignore', 'ignore', 'pipe'],
   });
   const ended = once(tracer, 'exit');
-  // It says that it is attached.
+  // strace prints a line once it has attached.
   await Promise.race([once(tracer.stderr, 'data'), ended]);
   tracer.stderr.resume();
   return async () => {
@@ -74,7 +77,7 @@ export async function onFsync(pid: number, inject: string): Promise<() => Promis
   };
 }
 
-/** Flips a bit of what a node's log holds of a group's commands, not of its last ones. */
+/** Flips a bit in a command in the middle of a group's entries in a node's log. */
 export function damageLog(folder: string, group: number): void {
   const names = readdirSync(folder).filter((name) => name.endsWith('.wal'));
   const path = join(folder, names.sort()[0]!);
@@ -89,7 +92,7 @@ export function damageLog(folder: string, group: number): void {
   }
   if (found.length < 10)
     throw new Error(`${path} holds ${found.length} commands of group ${group}`);
-  // The last bytes of a record may pad it; those before are of its body.
+  // The last bytes of a record may be padding, so step back into its body.
   const at = found[Math.floor(found.length / 2)]! - 12;
   bytes.writeUInt8(bytes.readUInt8(at) ^ 4, at);
   writeFileSync(path, bytes);

@@ -1,4 +1,7 @@
-/** A first start that is broken off: it ends at once, and the next one makes a region that serves. */
+/**
+ * Interrupts a region's first start. The process must exit promptly, and the next start must create
+ * a working region.
+ */
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -38,7 +41,7 @@ function dev(groups: number): ChildProcess {
   });
 }
 
-/** Until the first node has made its folder. */
+/** Waits until the first node has created its folder. */
 async function begins(): Promise<void> {
   const changes = watch(folder);
   while (!existsSync(join(folder, 'n1'))) await once(changes, 'change');
@@ -58,7 +61,7 @@ async function serves(groups: number): Promise<void> {
 }
 
 it(
-  'leaves nothing behind at Ctrl-C, and the next start may ask for other groups',
+  'a first start leaves nothing behind after Ctrl-C, and the next may use another group count',
   { timeout: limitMs },
   async () => {
     const first = dev(2);
@@ -70,7 +73,7 @@ it(
   },
 );
 
-it('is begun anew by the next start where it was killed', { timeout: limitMs }, async () => {
+it('a first start that was killed is redone by the next start', { timeout: limitMs }, async () => {
   const first = dev(2);
   await begins();
   first.kill('SIGKILL');

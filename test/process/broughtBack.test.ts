@@ -1,6 +1,6 @@
 /**
- * A node's folder is brought back from a copy that is older than what the node has done since. The
- * others know better: it takes no part, says why, and is built anew once it is wiped.
+ * Restores a node's folder from a stale copy. The other nodes detect the rollback, so the node
+ * refuses to take part and explains why. It is rebuilt once its folder is wiped.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -16,18 +16,18 @@ const main = join(import.meta.dirname, '../../dist/src/main.js');
 const limitMs = 150_000;
 const keys = Array.from({ length: 50 }, (_, i) => `key ${i}`);
 
-describe('a folder that is brought back', () => {
+describe('a node folder restored from a stale copy', () => {
   let region: ProcessRegion;
   beforeAll(async () => {
     region = await processRegion({ groups: 2 });
   });
   afterAll(() => region.close());
 
-  it('is refused, and no acknowledged write is forgotten', { timeout: limitMs }, async () => {
+  it('is refused, and no acknowledged write is lost', { timeout: limitMs }, async () => {
     const { dev, folder, client } = region;
     const putAll = (value: string) => Promise.all(keys.map((key) => client.put(key, value)));
     const { http } = dev.region.nodes.find(({ id }) => id === 'n1')!;
-    // It has met others by then.
+    // A node that is ready has contacted its peers.
     const ready = () => vi.waitFor(() => fetchPage(http, '/ready'), { timeout: 60_000 });
     const getAll = () => Promise.all(keys.map((key) => client.get(key)));
     await putAll('before');

@@ -1,6 +1,6 @@
 /**
- * The nodes of a region, started a second time from another container: other process ids, another
- * network, the same folders. They are refused before anything is touched, and nothing is lost.
+ * Starts a region's nodes a second time from another container, with separate PID and network
+ * namespaces but the same folders. They must be refused before they modify anything.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -15,16 +15,16 @@ import type { ProcessRegion } from './processRegion.ts';
 const main = join(import.meta.dirname, '../../dist/src/main.js');
 const limitMs = 180_000;
 
-async function triadApart(...args: string[]): Promise<{ code: number | null; said: string }> {
+async function triadApart(...args: string[]): Promise<{ code: number | null; stderr: string }> {
   const [program = '', ...before] = apart;
   const child = spawn(program, [...before, process.execPath, main, ...args], {
     stdio: ['ignore', 'ignore', 'pipe'],
     env: { ...process.env, TRIAD_LOG: 'silent' },
   });
-  let said = '';
-  child.stderr.on('data', (chunk: Buffer) => (said += chunk.toString()));
+  let stderr = '';
+  child.stderr.on('data', (chunk: Buffer) => (stderr += chunk.toString()));
   const [code] = (await once(child, 'close')) as [number | null];
-  return { code, said };
+  return { code, stderr };
 }
 
 describe.skipIf(!canBeApart)('from another container (skipped without root)', () => {
@@ -41,19 +41,19 @@ describe.skipIf(!canBeApart)('from another container (skipped without root)', ()
       const keys = Array.from({ length: 200 }, (_, i) => `key ${i}`);
       await Promise.all(keys.map((key) => region.client.put(key, key)));
       const ids = region.dev.region.nodes.map(({ id }) => id);
-      // Stopped, they write nothing of their own meanwhile.
+      // Suspend the running nodes so that they write nothing during the comparison.
       for (const id of ids) region.kill(id, 'SIGSTOP');
       const before = contentOf(region.folder);
       const config = regionFile(region.folder);
       for (const id of ids) {
-        const { code, said } = await triadApart('node', '--config', config, '--node', id);
-        expect([code, said]).toEqual([
+        const { code, stderr } = await triadApart('node', '--config', config, '--node', id);
+        expect([code, stderr]).toEqual([
           1,
           expect.stringMatching(/is in use by another process\W+stop that process/i),
         ]);
       }
       const dev = await triadApart('dev', '--data', region.folder);
-      expect([dev.code, dev.said]).toEqual([
+      expect([dev.code, dev.stderr]).toEqual([
         1,
         expect.stringContaining('a region is already running in this folder'),
       ]);

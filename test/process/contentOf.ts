@@ -1,9 +1,9 @@
-/** What lies below a folder, to see that nothing was touched. */
+/** Fingerprints a folder's contents, so that a test can check that nothing was modified. */
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** Every file below a folder with what is in it, and every folder. */
+/** Lists every subfolder, and every file with its hash, recursively. */
 export function contentOf(folder: string): Record<string, string> {
   const names = readdirSync(folder, { recursive: true, encoding: 'utf8' }).sort();
   return Object.fromEntries(
@@ -11,7 +11,7 @@ export function contentOf(folder: string): Record<string, string> {
       const path = join(folder, name);
       const found = statSync(path);
       if (!found.isFile()) return [name, 'folder'];
-      // A lock of this very process would end with the first time that it closes the file.
+      // Do not open lock files: closing one would release any lock that this process holds on it.
       if (/lock$/i.test(name)) return [name, `${found.ino} ${found.mtimeMs}`];
       return [name, createHash('sha256').update(readFileSync(path)).digest('hex')];
     }),

@@ -1,4 +1,4 @@
-/** What Ctrl-C does to a process that runs until it is asked to end. */
+/** Tests how Ctrl-C affects a process that runs until it is asked to stop. */
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -7,7 +7,10 @@ import { roleVariable } from '../../src/services/local/roleVariable.ts';
 
 const command = new URL('../../dist/src/main/command.js', import.meta.url);
 
-/** One that never comes to its end. When it is asked to, it gets that Ctrl-C once more, as from npx. */
+/**
+ * A process that never finishes shutting down. When asked to stop, it sends itself a second SIGINT,
+ * as npx would.
+ */
 const script = `
   import { asked } from '${command.href}';
   asked().then(() => {
@@ -27,7 +30,7 @@ async function started(environment: Readonly<Record<string, string>>): Promise<C
   return child;
 }
 
-/** Gives what it has printed meanwhile. */
+/** Sends SIGINT until the process dies, and returns what it printed meanwhile. */
 async function pressedUntilEnd(child: ChildProcess): Promise<string> {
   const printed = child.stdout!.toArray();
   const pressed = (): unknown => child.signalCode ?? void child.kill('SIGINT');
@@ -35,10 +38,10 @@ async function pressedUntilEnd(child: ChildProcess): Promise<string> {
   return (await printed).join('');
 }
 
-it('asks it to end, also where it comes twice at once; another one ends it', async () => {
+it('Ctrl-C requests a shutdown, even if delivered twice at once, and a later one kills the process', async () => {
   expect(await pressedUntilEnd(await started({}))).toBe('asked\n');
 });
 
-it('is left to the starter by a role of a local region; another one ends it', async () => {
+it('a role of a local region leaves Ctrl-C to its supervisor, but a later one kills it', async () => {
   expect(await pressedUntilEnd(await started({ [roleVariable]: 'n1' }))).toBe('');
 });

@@ -1,7 +1,7 @@
 /**
- * Networks between real processes that are cut, in both directions or in one, under load: the
- * majority serves, nothing acknowledged is lost, nothing read is stale. With BISIM_LONG=1 there are
- * 1,000 cuts.
+ * Partitions the network between real processes under load, in one direction or both. The majority
+ * must keep serving, no acknowledged write may be lost, and no read may be stale. With BISIM_LONG=1
+ * there are 1,000 partitions.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -16,7 +16,7 @@ import { startWorkload } from './workload.ts';
 import type { Workload } from './workload.ts';
 
 const isLong = process.env['BISIM_LONG'] === '1';
-/** Each slice has a history of its own, which is checked at its end. */
+/** Each slice records its own history, which is checked when the slice ends. */
 const [slices, rounds] = isLong ? [[1, 2, 3, 4], 50] : [[1], 1];
 const nodes = ['n1', 'n2', 'n3'];
 const limitMs = 900_000;
@@ -44,32 +44,32 @@ function part(a: string, b: string): void {
 }
 
 async function untilReplaced(leader: string, workload: Workload): Promise<void> {
-  // The next write may be of before the cut, when the leader still has its lease.
+  // The next write may predate the partition, while the leader still holds its lease.
   while ((await region.leaderOf(1)) === leader) await workload.nextWrite();
 }
 
-/** Each ends when the others have been seen to serve. */
+/** Each scenario returns once the remaining nodes have served a write. */
 const kinds: Readonly<Record<string, (leader: string, workload: Workload) => Promise<void>>> = {
-  'of all of the leader': (leader, workload) => {
+  'that isolates the leader': (leader, workload) => {
     for (const other of others(leader)) part(leader, other);
     return untilReplaced(leader, workload);
   },
-  'of what the leader sends': (leader, workload) => {
+  'that blocks messages from the leader': (leader, workload) => {
     for (const other of others(leader)) cuts.cut(leader, other);
     return untilReplaced(leader, workload);
   },
-  'of what the leader receives': (leader, workload) => {
+  'that blocks messages to the leader': (leader, workload) => {
     for (const other of others(leader)) cuts.cut(other, leader);
     return untilReplaced(leader, workload);
   },
   'that the third node bridges': async (leader, workload) => {
     part(leader, others(leader)[0]!);
-    // For so long that the one that does not hear the leader would stand for election.
+    // Wait long enough for the node that cannot hear the leader to campaign.
     const untilMs = performance.now() + region.dev.region.leaseMs;
     while (performance.now() < untilMs) await workload.nextWrite();
   },
   'that comes and goes': async (leader, workload) => {
-    // Healed before the leader is suspected, and at about the end of its lease.
+    // Heal once before the leader is suspected, and once near the end of its lease.
     for (const share of [0.3, 0.9]) {
       for (const other of others(leader)) part(leader, other);
       await setTimeout(share * region.dev.region.leaseMs);
@@ -79,7 +79,7 @@ const kinds: Readonly<Record<string, (leader: string, workload: Workload) => Pro
   },
 };
 
-describe.each(Object.entries(kinds))('a cut %s', { timeout: limitMs }, (name, cut) => {
+describe.each(Object.entries(kinds))('a network partition %s', { timeout: limitMs }, (name, cut) => {
   it.each(slices)('leaves the majority serving, and loses nothing (%i)', async (slice) => {
     const workload = startWorkload({ client: region.client, name: `${name} ${slice} ` });
     for (let round = 0; round < rounds; round += 1) {

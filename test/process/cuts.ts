@@ -1,7 +1,7 @@
 /**
- * A network between the nodes of a region that tests can cut: every node reaches every other one
- * through a relay of its own, and a cut relay holds back what it is given, in one direction, while
- * its links stay open, as a network that drops packets does.
+ * A network between a region's nodes that tests can partition. Each node reaches each other node
+ * through a dedicated TCP relay. A relay that is cut stops forwarding but keeps its connections
+ * open, like a network that drops packets.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
@@ -17,9 +17,12 @@ interface Relay {
 }
 
 export interface Cuts {
-  /** The config file of a role: the others stand in it at their relays. */
+  /**
+   * Writes a role's config file, in which the other nodes' addresses point to relays, and returns
+   * its path.
+   */
   configOf(role: string, region: RegionConfig): string;
-  /** Nothing that `from` sends reaches `to` any more. */
+  /** Blocks the messages that `from` sends to `to`. The opposite direction is unaffected. */
   cut(from: string, to: string): void;
   healAll(): void;
   close(): Promise<void>;

@@ -1,4 +1,7 @@
-/** In which order a local region ends its roles. They are stand-ins that end when told, and time stands still. */
+/**
+ * Tests the order in which a local region stops its roles, using fake processes that exit on
+ * command and fake timers.
+ */
 import type { ChildProcess } from 'node:child_process';
 import { EventEmitter } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
@@ -50,7 +53,7 @@ async function started() {
 
 const others = ['n1', 'n2', 'n3', 'l1', 'control'];
 
-it('ends the endpoint first, by force after five seconds, then the control plane, then the nodes', async () => {
+it('stops the endpoint first, killing it after five seconds, then the control plane, then the nodes', async () => {
   const { dev, signals, end } = await started();
   const closed = dev.close();
   await vi.advanceTimersByTimeAsync(4_999);
@@ -68,7 +71,7 @@ it('ends the endpoint first, by force after five seconds, then the control plane
   await closed;
 });
 
-it('starts no role anew that has ended just before the endpoint drains, or meanwhile', async () => {
+it('does not restart a role that exits just before or while the endpoint drains', async () => {
   const { dev, launch, warn, end } = await started();
   end('n1');
   const closed = dev.close();

@@ -1,7 +1,6 @@
 /**
- * Disks that fill up, fail, are slow or hold what nobody wrote, each under one node of a region of
- * real processes that is used meanwhile: nothing acknowledged is lost, nothing read is wrong, and
- * the region is whole again. More fsyncs fail with BISIM_LONG=1.
+ * Gives one node of a region of real processes a full, failing, slow or corrupted disk, under load.
+ * No acknowledged write may be lost, no read may be wrong, and the region must recover.
  *
  * The long tier (BISIM_LONG=1) fails each of the first 200 fsyncs (25 minutes).
  */
@@ -39,17 +38,17 @@ beforeAll(async () => {
       config = join(folder, 'unarchived.json');
       unmount = mountSmall(join(folder, 'n1'), long ? 128 : 24);
     },
-    // An fsync of an archive that fails ends nobody: it is tried again. So there is none here.
+    // Disable the archive: a failed fsync there is retried, and does not stop the node.
     configOf(_, { archive: _archive, ...rest }) {
       writeFileSync(config, JSON.stringify(rest));
       return config;
     },
-    // The nth fsync of a node is then the nth of its one thread that does any.
+    // With one I/O thread, strace's per-thread count of fsyncs is the count for the whole node.
     environment: { UV_THREADPOOL_SIZE: '1' },
   });
 });
 afterAll(async () => {
-  // What is mounted cannot be removed with the folder.
+  // The mount must be released before the folder can be removed.
   const all = region.dev.region.nodes.map(({ id }) => region.dev.halt(id));
   await Promise.all(all);
   unmount?.();
@@ -70,7 +69,7 @@ const statusOf = async (node: string): Promise<NodeStatus> =>
     () => ({ groups: [] }),
   )) as NodeStatus;
 
-/** What a node holds, as it tells itself: what it does not answer is no answer. */
+/** Returns the groups that a node reports in its status, and retries until it responds. */
 async function heldBy(node: string): Promise<NodeStatus['groups']> {
   for (;;) {
     const { groups: held } = await statusOf(node);
@@ -82,7 +81,7 @@ async function heldBy(node: string): Promise<NodeStatus['groups']> {
 const allAre = async (right: (members: Members) => boolean): Promise<unknown> =>
   Promise.all(groups.map((group) => membersAre(region, right, group)));
 
-/** Which replica of each group a node holds. */
+/** Returns the name of the node's replica in each group. */
 async function replicasOn(node: string): Promise<(string | undefined)[]> {
   const names: (string | undefined)[] = [];
   for (const group of groups) {
@@ -93,8 +92,8 @@ async function replicasOn(node: string): Promise<(string | undefined)[]> {
   return names;
 }
 
-describe.skipIf(!canMount)('a node whose disk is full (skipped where none can be mounted)', () => {
-  it('is read-only and leads no more, and is replaced', { timeout: limitMs }, async () => {
+describe.skipIf(!canMount)('a node whose disk is full (skipped if tmpfs cannot be mounted)', () => {
+  it('becomes read-only, stops leading, and is replaced', { timeout: limitMs }, async () => {
     const workload = use('full');
     await workload.nextWrite();
     const before = await replicasOn('n1');
@@ -108,7 +107,7 @@ describe.skipIf(!canMount)('a node whose disk is full (skipped where none can be
     expect([mode, held.filter(({ phase }) => phase !== 'follower')]).toEqual(['readOnly', []]);
     await tellsOfFullDisk(shown.toString());
 
-    // With room on its disk, and started anew, it is a node like any other.
+    // After space is freed and the node is restarted, it works normally again.
     free();
     region.kill('n1', 'SIGTERM');
     await allAre((members) => on(members, 'n1') !== undefined && whole(members));
@@ -118,14 +117,17 @@ describe.skipIf(!canMount)('a node whose disk is full (skipped where none can be
   });
 });
 
-/** It is alive, since a new start mends nothing; it is not ready, and says why everywhere. */
+/**
+ * The node passes its liveness check, because a restart would not help, but is not ready. Every
+ * status page gives the reason.
+ */
 async function tellsOfFullDisk(shown: string): Promise<void> {
   const { http } = region.dev.region.nodes.find(({ id }) => id === 'n1')!;
   const pageOf = async (path: string): Promise<[number, string]> => {
     const answer = await fetch(`http://${http.host}:${http.port}${path}`);
     return [answer.status, await answer.text()];
   };
-  // On a busy machine its disk may be slow as well.
+  // On a busy machine, the node may report a slow disk as well.
   const full = expect.stringContaining('its disk is full') as string;
   const reasons: unknown = expect.arrayContaining([full]);
   const [alive, health] = await pageOf('/health');
@@ -141,16 +143,16 @@ async function tellsOfFullDisk(shown: string): Promise<void> {
   const { control } = region.dev.region;
   const seen = async (): Promise<string> =>
     (await fetch(`http://${control.host}:${control.port}/metrics`)).text();
-  // The log replica in its place counts, too, until it is up to date.
+  // The log replica that replaces it also counts as degraded until it has caught up.
   await expect.poll(seen, { timeout: 30_000 }).toMatch(/^triad_nodes_degraded 1$/m);
 }
 
 describe.skipIf(!canTrace)('a node whose fsync fails (skipped without strace)', () => {
-  // Each slice has a history of its own, which is checked at its end.
+  // Each slice records its own history, which is checked when the slice ends.
   const callsOfSlice = long ? 10 : 1;
   const slices = long ? Array.from({ length: 20 }, (_, i) => 1 + i * callsOfSlice) : [3];
   it.each(slices)(
-    'stops, stays down, and is replaced (from fsync %s on)',
+    'stops, stays down, and is replaced (starting at fsync %s)',
     { timeout: limitMs },
     async (first) => {
       const workload = use(`failed-${first}`);
@@ -163,7 +165,7 @@ describe.skipIf(!canTrace)('a node whose fsync fails (skipped without strace)', 
         expect(await ended).toEqual([diskFailedCode, null]);
         await allAre((members) => on(members, leader) === undefined);
         await workload.nextWrite();
-        // Its supervisor had the time to start it again.
+        // By now, the supervisor would have had time to restart it.
         expect(region.dev.process(leader)).toBeUndefined();
         if (leader === 'n1') region.dev.resume(leader);
         else await region.wipe(leader);
@@ -180,28 +182,28 @@ describe.skipIf(!canTrace)('slow disks (skipped without strace)', () => {
   const rounds = async (): Promise<number> =>
     (await heldBy('n1')).reduce((sum, { round }) => sum + round, 0);
 
-  it('of a leader make another one lead', { timeout: limitMs }, async () => {
+  it('on a leader cause another node to take over', { timeout: limitMs }, async () => {
     const workload = use('slow');
     const leader = await region.leaderOf(1);
     const end = await onFsync(pidOf(leader), slowly);
     const led = async (): Promise<unknown[]> =>
       (await heldBy(leader)).filter(({ phase }) => phase === 'leader');
     while ((await led()).length > 0) await workload.nextWrite();
-    // The others wait for it no more, and it comes back no sooner than its disk is fast again.
+    // The other nodes no longer wait for it, and it does not lead again while its disk is slow.
     for (let writes = 0; writes < 40; writes += 1) await workload.nextWrite();
     expect([await led(), (await region.leaderOf(1)) === leader]).toEqual([[], false]);
     await end();
     await isLinearizable(workload);
   });
 
-  it('of all nodes leave them a leader, and the same one', { timeout: limitMs }, async () => {
+  it('on all nodes still leave a stable leader', { timeout: limitMs }, async () => {
     const workload = use('all-slow');
     await workload.nextWrite();
     const nodes = ['n1', 'n2', 'n3'];
     const ends = await Promise.all(nodes.map((node) => onFsync(pidOf(node), slowly)));
     const before = await rounds();
     for (let writes = 0; writes < 8; writes += 1) await workload.nextWrite();
-    // Each node hands over once at the most, and an election may come to nothing.
+    // Each node hands over at most once, but an election may fail.
     expect((await rounds()) - before).toBeLessThanOrEqual(4 * nodes.length);
     const settled = await rounds();
     for (let writes = 0; writes < 3; writes += 1) await workload.nextWrite();
@@ -211,9 +213,9 @@ describe.skipIf(!canTrace)('slow disks (skipped without strace)', () => {
   });
 });
 
-describe('damage to what was acknowledged', () => {
+describe('corruption of acknowledged log entries', () => {
   it(
-    'on two nodes, in another group of each, is repaired from peers',
+    'on two nodes, in a different group on each, is repaired from peers',
     { timeout: limitMs },
     async () => {
       const workload = use('damaged');
@@ -228,7 +230,8 @@ describe('damage to what was acknowledged', () => {
         await region.dev.halt(node);
         damageLog(join(region.folder, node), group);
         region.dev.resume(node);
-        // It takes part in the group whose log is whole, and in the other one by no old name.
+        // The node keeps its replica of the intact group, but must not reuse the damaged replica's
+        // name.
         let seen = await statusOf(node);
         while (seen.groups.length === 0) {
           await setTimeout(pollMs);

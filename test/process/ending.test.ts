@@ -1,4 +1,4 @@
-/** How the processes of a region end when they are asked to. */
+/** Tests the graceful shutdown of a region's processes. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -25,7 +25,10 @@ afterAll(async () => {
   rmSync(record, { recursive: true });
 });
 
-/** How often others have recorded that this node gave a ballot up: they wait for no lease of that one. */
+/**
+ * Counts the recorded steps in which a peer learned that `node` relinquished a ballot, and so did
+ * not have to wait for its lease.
+ */
 function handedOverBy(node: string): number {
   const step = new RegExp(`"action":"ReceiveRelinquish".*?"ballot":\\[\\d+,\\d+,"${node}-`, 'g');
   const texts = readdirSync(record).map((name) => readFileSync(join(record, name), 'utf8'));
@@ -33,7 +36,7 @@ function handedOverBy(node: string): number {
 }
 
 it(
-  'hands the leadership over at SIGTERM: every call is answered, and the next leader need not wait for a lease',
+  'hands over leadership on SIGTERM: every call is answered, and the next leader need not wait for a lease',
   { timeout: long ? 900_000 : 180_000 },
   async () => {
     const workload = startWorkload({ client: region.client, name: 'ended', clients: 4, restMs: 5 });
@@ -51,17 +54,17 @@ it(
       region.dev.resume(leader);
     }
     const { verdict, reason } = await workload.end();
-    // On a busy machine one may have lost the lead just before it was asked to end.
+    // On a busy machine, a node may lose leadership just before it receives the signal.
     expect(handedOver).toBeGreaterThan(rounds / 2);
     expect([verdict, reason]).toEqual(['ok', undefined]);
-    // A call is tried for 20 s; none was given up, and of none it is unknown what it did.
+    // Calls are retried for 20 s. None may have timed out or have an unknown outcome.
     expect(workload.history.filter(({ status }) => status !== 'ok' && status !== 'fail')).toEqual(
       [],
     );
   },
 );
 
-it('ends a process whose starter has gone before it had begun', { timeout: 60_000 }, async () => {
+it('exits if its parent process disconnects before it has started', { timeout: 60_000 }, async () => {
   const folder = mkdtempSync(join(tmpdir(), 'triad-ending-'));
   const config = join(folder, 'region.json');
   writeFileSync(config, JSON.stringify(region.dev.region));
@@ -74,9 +77,9 @@ it('ends a process whose starter has gone before it had begun', { timeout: 60_00
   rmSync(folder, { recursive: true });
 });
 
-it('ends every process of a region by itself when the region is closed, and kills none', async () => {
+it('stops every process gracefully when the region is closed, and kills none', async () => {
   const roles = [...region.dev.region.nodes.map(({ id }) => id), 'control'];
-  // A process that is not up yet knows of no way to end but to be killed.
+  // A process that is still starting has no signal handler yet, so wait for all of them.
   for (const { http } of region.dev.region.nodes) {
     while ((await fetchPage(http, '/health').catch(() => undefined)) === undefined)
       await setTimeout(pollMs);

@@ -1,6 +1,6 @@
 /**
- * `triad dev --port`, as a program that is written for DynamoDB has it: the official client, set up by the
- * line that is printed, on a region of real processes.
+ * Tests `triad dev --port` as a DynamoDB application would use it: the official client, configured
+ * from the printed environment variables, talks to a region of real processes.
  */
 import {
   BatchWriteItemCommand,
@@ -34,7 +34,7 @@ let port: number;
 let ended: Promise<unknown>;
 let logged = '';
 
-/** What a process has printed once it has printed this, or ended. */
+/** Returns a process's output once it contains `wanted` or the process has exited. */
 async function printed(child: ChildProcess, wanted: string): Promise<string> {
   let text = '';
   for await (const chunk of child.stdout!) {
@@ -45,8 +45,8 @@ async function printed(child: ChildProcess, wanted: string): Promise<string> {
 }
 
 beforeAll(async () => {
-  const [control = 0, own = 0] = await freePorts(2, '127.0.0.1');
-  port = own;
+  const [control = 0, endpointPort = 0] = await freePorts(2, '127.0.0.1');
+  port = endpointPort;
   const args = ['dev', '--groups', '3', '--control', `${control}`, '--port', `${port}`];
   region = spawn(process.execPath, [main, ...args], { stdio: ['ignore', 'pipe', 'pipe'] });
   region.stderr!.on('data', (chunk: Buffer) => (logged += chunk.toString())).pipe(process.stderr);
@@ -71,7 +71,7 @@ afterAll(async () => {
   expect(await ended).toEqual([0, null]);
 });
 
-it('logs the first refused key with the way out', async () => {
+it('logs the first rejected access key once, with a hint about --no-auth', async () => {
   const credentials = { accessKeyId: 'dummy', secretAccessKey: 'dummy' };
   const stranger = new DynamoDBClient({ ...clientConfig(`http://127.0.0.1:${port}`), credentials });
   for (let i = 0; i < 3; i += 1)
@@ -82,7 +82,7 @@ it('logs the first refused key with the way out', async () => {
   expect(logged.match(/--no-auth/g)).toHaveLength(1);
 });
 
-it('keeps a table of items, from its making to its end', async () => {
+it('creates a table, writes and queries its items, and deletes it', async () => {
   const TableName = 'music';
   await client.send(
     new CreateTableCommand({
@@ -139,7 +139,7 @@ it('keeps a table of items, from its making to its end', async () => {
   );
 });
 
-it('restores a table from a backup, with another capacity', async () => {
+it('restores a table from a backup, with a different capacity', async () => {
   const db = officialClient(`http://127.0.0.1:${port}`);
   const patiently = { timeout: 60_000, interval: 200 };
   const Item = { k: { S: 'a' }, cover: { B: new Uint8Array([0, 127, 255]) } };
@@ -176,7 +176,7 @@ it('restores a table from a backup, with another capacity', async () => {
   db.destroy();
 });
 
-it('deletes an item whose time is over by the clocks of the region too', async () => {
+it("deletes an expired item, using the region's real clocks", async () => {
   const own = officialClient(`http://127.0.0.1:${port}`);
   const [TableName, Key] = ['sessions', { k: { S: 'over' } }];
   await own.createTable(plainTable(TableName));
@@ -189,7 +189,7 @@ it('deletes an item whose time is over by the clocks of the region too', async (
   own.destroy();
 }, 120_000);
 
-it('refuses a port that somebody listens on, and begins nothing', async () => {
+it('refuses a port that is in use, and starts nothing', async () => {
   const [control = 0] = await freePorts(1, '127.0.0.1');
   const args = ['dev', '--in-memory', '--control', `${control}`, '--port', `${port}`];
   const second = spawn(process.execPath, [main, ...args], { stdio: ['ignore', 'ignore', 'pipe'] });
@@ -202,8 +202,8 @@ it('refuses a port that somebody listens on, and begins nothing', async () => {
 
 const proc = (pid: number, file: string): string => readFileSync(`/proc/${pid}/${file}`, 'utf8');
 
-// In which order: devRegion.test.ts.
-it('ends its roles at a Ctrl-C, which a terminal sends to all and they leave to it', async () => {
+// devRegion.test.ts checks the order in which the roles stop.
+it('stops its roles on Ctrl-C, which the terminal sends to them too and which they ignore', async () => {
   const pid = region.pid!;
   const roles = proc(pid, `task/${pid}/children`).trim().split(' ').map(Number);
   for (const role of roles) expect(proc(role, 'environ')).toContain(`${roleVariable}=`);

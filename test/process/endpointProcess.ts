@@ -1,4 +1,4 @@
-/** `triad endpoint` for a region of processes. */
+/** Starts `triad endpoint` for a region of real processes. */
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { vi } from 'vitest';

@@ -1,4 +1,4 @@
-/** Writes large values to a few keys of a region, and knows what each must hold. */
+/** Writes large values to a few keys of a region, and tracks the value that each key must hold. */
 import { expect } from 'vitest';
 import type { Client } from '../../src/services/requests/client.ts';
 
@@ -20,7 +20,7 @@ export class Filling {
     await Promise.all(Array.from({ length: lanes }, (_, lane) => this.#lane(lane, left)));
   }
 
-  /** Each lane has keys of its own: what was acknowledged last is what is there. */
+  /** Each writer has its own keys, so the last acknowledged value of a key is its current value. */
   async #lane(lane: number, left: { puts: number }): Promise<void> {
     const own = keys.filter((_, index) => index % lanes === lane);
     while (left.puts > 0) {
@@ -32,7 +32,7 @@ export class Filling {
     }
   }
 
-  /** All that was acknowledged is there. */
+  /** Checks that every key holds its last acknowledged value. */
   async check(): Promise<void> {
     for (const [key, value] of this.#last) expect(await this.#client.get(key)).toBe(value);
   }

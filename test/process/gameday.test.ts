@@ -1,7 +1,7 @@
 /**
- * `triad gameday` as its users run it; then faults are planted in the folder that it has left.
+ * Runs `triad gameday` as a user would, then injects faults into the data that it leaves behind.
  *
- * The long tier (BISIM_LONG=1) plays 500 rounds (hours).
+ * The long tier (BISIM_LONG=1) runs 500 rounds (hours).
  */
 import { execa } from 'execa';
 import { once } from 'node:events';
@@ -53,18 +53,18 @@ beforeAll(async () => {
 }, 600_000);
 
 describe('a game day', () => {
-  it('passes where every check has looked at something', () => {
+  it('passes, and every check has examined something', () => {
     expect(report).toMatchObject({ verdict: 'passed', lost: 0, rounds: [{ kind: 'node' }] });
     expect(report.checks.filter(({ looked }) => looked === 0)).toEqual([]);
     expect(readFileSync(join(root, 'day.html'), 'utf8')).toContain('Passed: 1 round, 0 lost');
   });
 
-  it('keeps what it found as text in its page', () => {
+  it('escapes its findings in the HTML report', () => {
     const checks = [{ check: 'items', looked: 1, failed: 1, examples: ['<script>'] }] as const;
     expect(reportPage({ ...report, checks })).toContain('<li>&#60;script&#62;</li>');
   });
 
-  it('goes on in a stopped region, and leaves no process after SIGINT', async () => {
+  it('resumes in a stopped region, and leaves no process behind after SIGINT', async () => {
     cpSync(played, join(root, 'again'), { recursive: true });
     const running = gameday('--data again --rounds 1000');
     onTestFinished(() => void running.kill('SIGKILL'));
@@ -82,7 +82,7 @@ describe('a game day', () => {
     expect(pids.filter((pid) => existsSync(`/proc/${pid}`))).toEqual([]);
   });
 
-  it('refuses a folder that holds something else, and leaves it as it is', async () => {
+  it('refuses a folder with unrelated files, and leaves it unchanged', async () => {
     const before = readdirSync(root);
     const { exitCode, stderr } = await gameday('--data .');
     expect([exitCode, readdirSync(root)]).toEqual([2, before]);
@@ -98,7 +98,7 @@ async function withStore<T>(folder: string, work: (store: ItemStore) => T): Prom
   return done;
 }
 
-/** Which checks fail of a folder, and its records. */
+/** Verifies a region's folder, and returns its records and the names of the checks that failed. */
 async function verified(folder: string, holders = nodes) {
   const groups = await withStore(join(folder, 'n1'), (store) => store.groups);
   const region = await readRegion(join(folder, 'region.json'));
@@ -125,7 +125,7 @@ const changed = (record: Stored, name: string, value: string): Write => {
 const gone = (record: Stored): Write => ({ ...record, value: undefined });
 
 const plants: readonly (readonly [string, string, (found: Found) => Write])[] = [
-  ['bytes that are no item', 'items', ({ account }) => ({ ...account, value: 'garbage' })],
+  ['bytes that are not an item', 'items', ({ account }) => ({ ...account, value: 'garbage' })],
   ['a key of another type', 'items', ({ account }) => changed(account, 'id', '1')],
   [
     'an item under another key',
@@ -143,7 +143,7 @@ const plants: readonly (readonly [string, string, (found: Found) => Write])[] = 
   ['a stale entry of a global index', 'indexes', ({ global }) => changed(global, 'version', '0')],
 ];
 
-describe('the verification of what is stored', () => {
+describe('verification of stored data', () => {
   let found: Found;
   beforeAll(async () => {
     const { records, failed } = await verified(played);
@@ -167,15 +167,15 @@ describe('the verification of what is stored', () => {
     return (await verified(folder)).failed;
   }
 
-  it.each(plants)('finds %s, in all copies', async (_, check, plant) => {
+  it.each(plants)('detects %s in all copies', async (_, check, plant) => {
     expect(await failedWith(plant(found), nodes)).toEqual([check]);
   });
 
-  it('finds one copy that differs', async () => {
+  it('detects a single copy that differs', async () => {
     expect(await failedWith(changed(found.account, 'balance', '7'), ['n3'])).toEqual(['copies']);
   });
 
-  it('finds nothing wrong with a vector index, nor with an item that has no vector', async () => {
+  it('accepts a vector index, and an item that has no vector', async () => {
     const folder = join(root, 'vectors');
     const region = await SplitRegion.start(folder, await freePorts(2, '127.0.0.1'));
     const [TableName, IndexName] = ['products', 'alike'];
@@ -198,7 +198,7 @@ describe('the verification of what is stored', () => {
     } finally {
       await region.close();
     }
-    // Copies of a region that was stopped in the middle of its work may differ.
+    // Check only one node, because the copies may differ in a region that was stopped while busy.
     const { failed } = await verified(join(folder, 'region'), ['n1']);
     expect(failed).toEqual([]);
   });
@@ -208,7 +208,7 @@ const noDisks = isLong ? await whyNoDisks() : undefined;
 
 describe.runIf(isLong)('a long game day', () => {
   it(
-    'finds that a log which is never synced loses writes, or is refused by its node',
+    'detects that a log that is never synced loses writes or stops its node',
     { timeout: 1_800_000 },
     async ({ skip }) => {
       skip(noDisks !== undefined, noDisks);

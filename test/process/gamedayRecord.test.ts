@@ -1,4 +1,4 @@
-/** `triad gameday --record` on real processes; then its recordings are falsified. */
+/** Runs `triad gameday --record` on real processes, then tampers with its recordings. */
 import { execa } from 'execa';
 import { appendFileSync, existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,7 @@
-/** Requests of clients go on without what only helps them: the metadata service, and the control plane. */
+/**
+ * Static stability: client requests keep succeeding while the metadata service or the control plane
+ * is down.
+ */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -40,7 +43,7 @@ async function ask(operation: string, request: object): Promise<Readonly<Record<
   return json;
 }
 
-/** No value is written twice: a write that is lost shows. */
+/** A counter that makes every written value unique, so that a lost write is detected. */
 let plays = 0;
 
 async function writeAndRead(count: number): Promise<void> {
@@ -76,7 +79,7 @@ async function untilAskedAndTold(digest: MetadataStatus['digest']): Promise<void
   }, waits);
 }
 
-it('serves on without the metadata service, and asks and tells it again as soon as it is back', async () => {
+it('keeps serving without the metadata service, and queries and updates it again once it is back', async () => {
   const { digest } = await status();
   await region.halt('m1');
   await writeAndRead(20);
@@ -84,7 +87,7 @@ it('serves on without the metadata service, and asks and tells it again as soon 
   await untilAskedAndTold(digest);
 });
 
-it('serves on without the control plane, and goes on asking the metadata service', async () => {
+it('keeps serving without the control plane, and keeps querying the metadata service', async () => {
   await region.halt('control');
   const { asked } = await status();
   await writeAndRead(20);
@@ -94,7 +97,7 @@ it('serves on without the control plane, and goes on asking the metadata service
   );
 });
 
-it('serves on without both, and needs no control plane to fill the metadata service again', async () => {
+it('keeps serving without both, and refills the metadata service without the control plane', async () => {
   const { digest } = await status();
   for (const gone of ['m1', 'control']) await region.halt(gone);
   await writeAndRead(5);

@@ -1,7 +1,6 @@
 /**
- * Members that are lost for good, or for long: the group gets others in their places while it
- * serves, and what was acknowledged is there. A few rounds run here; with BISIM_LONG=1 200
- * disks are wiped.
+ * Loses members permanently or for a long time. The group must replace them while it keeps serving,
+ * and lose no acknowledged write. A few rounds run by default, and BISIM_LONG=1 wipes 200 disks.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -13,7 +12,7 @@ import { startWorkload } from './workload.ts';
 
 const isLong = process.env['BISIM_LONG'] === '1';
 const rounds = isLong ? 20 : 2;
-/** Each has a history of its own, which is checked at its end. */
+/** Each slice records its own history, which is checked when the slice ends. */
 const slices = Array.from({ length: isLong ? 10 : 1 }, (_, i) => i + 1);
 const limitMs = 900_000;
 
@@ -51,7 +50,7 @@ describe('a group under load', () => {
   );
 
   it(
-    'gets a log replica for a node that is dead for long, and lives without one more',
+    'adds a log replica for a node that stays down, and then survives a second failure',
     { timeout: limitMs },
     async () => {
       const workload = startWorkload({ client: region.client, name: 'dead' });
@@ -86,7 +85,7 @@ describe('a group under load', () => {
     },
   );
 
-  it('writes on while a whole zone is down, and is whole again', { timeout: limitMs }, async () => {
+  it('keeps accepting writes while a whole zone is down, and recovers afterwards', { timeout: limitMs }, async () => {
     const workload = startWorkload({ client: region.client, name: 'zone' });
     for (let round = 0; round < rounds; round += 1) {
       await workload.nextWrite();
@@ -102,7 +101,10 @@ describe('a group under load', () => {
   });
 });
 
-/** For whoever wants to know how long it took: detection included, with a lease of a second. */
+/**
+ * Reports how long it took to add a log replica, including failure detection with a one-second
+ * lease.
+ */
 function reportLogReplica(ms: number): void {
   const path = join(import.meta.dirname, '../../reports/healing.json');
   mkdirSync(dirname(path), { recursive: true });

@@ -1,4 +1,6 @@
-/** A node of a region that is started with `--held` judges its own steps, and says so at its end. */
+/**
+ * A node started with `--held` checks its own steps against the specs, and logs the result on exit.
+ */
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -16,11 +18,11 @@ interface Line {
   readonly judged?: number;
 }
 
-it.skipIf(!hasJava)('has judged steps by SIGTERM, and refused none', async () => {
+it.skipIf(!hasJava)('has checked steps by the time of SIGTERM, and rejected none', async () => {
   const told: Line[] = [];
   let silent: Promise<unknown> | undefined;
   const launch = (role: string, args: readonly string[]): ChildProcess => {
-    // One node is enough: each would read the specs in two threads.
+    // Check only one node, because each would load the specs in two threads.
     const isHeld = role === 'n1';
     const given = args.filter((arg) => isHeld || arg !== '--held');
     const child = spawn(process.execPath, [main, ...given], {

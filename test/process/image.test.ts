@@ -1,6 +1,7 @@
 /**
- * The container file, built and run by Podman: its nodes serve the data of before as their own user, and end in
- * order when their containers are stopped. It fetches an image and packages, and so runs with BISIM_LONG=1 alone.
+ * Builds and runs the Containerfile with Podman. The nodes must serve existing data as the image's
+ * user, and exit cleanly when their containers are stopped. The test downloads an image and
+ * packages, so it runs only with BISIM_LONG=1.
  *
  * The long tier (BISIM_LONG=1) takes 2 minutes and needs Podman.
  */
@@ -35,12 +36,12 @@ async function builtImage(): Promise<string> {
     join(context, 'Containerfile'),
   );
   await podman('build', '--network', 'host', '--tag', image, context);
-  // With its containers.
+  // `--force` also removes the image's containers.
   onTestFinished(async () => void (await podman('rmi', '--force', image)));
   return image;
 }
 
-/** The first start is made by hand. */
+/** Creates the region outside the containers, as an operator does on the first start. */
 async function begun(folder: string): Promise<RegionConfig> {
   const [controlPort = 0] = await freePorts(1, '127.0.0.1');
   const layout = { folder, groups: 1, inMemory: false, controlPort };
@@ -53,11 +54,11 @@ async function begun(folder: string): Promise<RegionConfig> {
   return region;
 }
 
-it.runIf(isLong)('containers of the image are a region', { timeout: 900_000 }, async () => {
+it.runIf(isLong)('containers of the image run a region', { timeout: 900_000 }, async () => {
   const data = scratch();
   const region = await begun(data);
   const image = await builtImage();
-  // `U` gives the folder to the user of the image.
+  // `U` makes the image's user the owner of the folder.
   const volume = `${data}:/var/lib/triad:U`;
   const run = (...args: string[]): Promise<string> =>
     podman('run', '-d', '--network', 'host', '--stop-timeout', '30', '-v', volume, image, ...args);

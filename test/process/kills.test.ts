@@ -1,6 +1,6 @@
 /**
- * Real processes killed under load: what was acknowledged is there, and nothing read is stale. A
- * few rounds run here; with BISIM_LONG=1 there are 5,000 kills and 500 stops.
+ * Kills real processes under load. No acknowledged write may be lost, and no read may be stale. A
+ * few rounds run by default, and BISIM_LONG=1 runs 5,000 kills and 500 pauses.
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { processRegion } from './processRegion.ts';
@@ -8,7 +8,7 @@ import type { ProcessRegion } from './processRegion.ts';
 import { startWorkload } from './workload.ts';
 
 const long = process.env['BISIM_LONG'] === '1';
-/** Each has a history of its own, which is checked at its end. */
+/** Each slice records its own history, which is checked when the slice ends. */
 const slices = (count: number): number[] =>
   Array.from({ length: long ? count : 1 }, (_, i) => i + 1);
 const rounds = (few: number): number => (long ? 50 : few);
@@ -23,7 +23,7 @@ afterAll(() => region.close());
 
 describe('a region under load', { timeout: limitMs }, () => {
   it.each(slices(50))(
-    'loses nothing when its leader is killed, again and again (%i)',
+    'loses nothing when its leader is killed repeatedly (%i)',
     async (i) => {
       const workload = startWorkload({ client: region.client, name: `leader-${i}-`, restMs: 0 });
       for (let round = 0; round < rounds(3); round += 1) {
@@ -48,7 +48,7 @@ describe('a region under load', { timeout: limitMs }, () => {
     expect([verdict, reason]).toEqual(['ok', undefined]);
   });
 
-  it.each(slices(10))('reads nothing stale from a leader that slept too long (%i)', async (i) => {
+  it.each(slices(10))('serves no stale read from a leader that was paused beyond its lease (%i)', async (i) => {
     const workload = startWorkload({ client: region.client, name: `slept-${i}-`, restMs: 0 });
     for (let round = 0; round < rounds(2); round += 1) {
       await workload.nextWrite();

@@ -1,7 +1,7 @@
 /**
- * A member that was cut off while much was written lacks more than a message or a record may hold:
- * it comes back all the same, and so does one that led. Some megabytes are written here, as many as
- * half a minute of full load with BISIM_LONG=1.
+ * A member that is partitioned during heavy writing misses more than fits in one message or log
+ * record. It must still catch up, even if it was the leader. The test writes 24 MB, or with
+ * BISIM_LONG=1 as much as half a minute of full load.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -18,9 +18,9 @@ import { startWorkload } from './workload.ts';
 const missedBytes = (process.env['BISIM_LONG'] === '1' ? 240 : 24) << 20;
 const limitMs = 600_000;
 const nodes = ['n1', 'n2', 'n3'];
-/** Slots that are on their way, while a workload goes on. */
+/** A member that has caught up may still lag by this many slots, which are in flight under load. */
 const lagMax = 50;
-/** Of each of the puts that it missed, and less than those are. */
+/** A lower bound on the number of puts that the partitioned member misses. */
 const missedMin = 300;
 
 const folder = mkdtempSync(join(tmpdir(), 'triad-lagging-'));
@@ -36,9 +36,9 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-describe('a member that lacks much', () => {
+describe('a member that is far behind', () => {
   it.each(['follows', 'leads'])(
-    'comes back where it %s when it is cut off',
+    'catches up after being partitioned while it %s',
     { timeout: limitMs },
     async (what) => {
       const workload = startWorkload({ client: region.client, name: what, clients: 2, restMs: 0 });
@@ -50,7 +50,7 @@ describe('a member that lacks much', () => {
         cuts.cut(other, cut);
       }
       await filling.write(missedBytes);
-      // What is shown may be of a moment before the last was written.
+      // Poll, because the status may predate the last writes.
       await membersAre(region, (members) => (on(members, cut)?.lag ?? 0) > missedMin);
       cuts.healAll();
       await membersAre(region, (members) => {

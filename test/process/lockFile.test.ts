@@ -1,4 +1,7 @@
-/** A lock keeps out every process that shares the folder, and ends with the one that has it. */
+/**
+ * A lock excludes every other process that shares the folder, and is released when its holder
+ * exits.
+ */
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -31,7 +34,7 @@ interface Other {
   end(): Promise<void>;
 }
 
-/** Another process that tries to take the lock, says whether it did, and keeps it. */
+/** Spawns a process that tries to take the lock, prints the outcome, and keeps running. */
 async function other(before: readonly string[] = []): Promise<Other> {
   const code = `
     import { lockFile } from ${JSON.stringify(built)};
@@ -53,13 +56,13 @@ async function other(before: readonly string[] = []): Promise<Other> {
 }
 
 describe('lockFile', () => {
-  it('is kept by a process that is stopped', async () => {
+  it('stays held by a process that is suspended', async () => {
     const { says, child } = await other();
     child.kill('SIGSTOP');
     expect([says, await lockFile(path)]).toEqual(['held', undefined]);
   });
 
-  it('is held by one of those that try at once, and by the next when that one was killed', async () => {
+  it('goes to exactly one of several contenders, and to the next once that one is killed', async () => {
     for (let round = 0; round < 2; round += 1) {
       const all = await Promise.all([other(), other(), other(), other()]);
       expect(all.map(({ says }) => says).sort()).toEqual(['held', 'refused', 'refused', 'refused']);
@@ -73,7 +76,7 @@ describe('lockFile', () => {
   });
 
   it.skipIf(!canBeApart)(
-    'keeps out a process of another container, which sees none of ours (skipped without root)',
+    'excludes a process in another container, which cannot see ours (skipped without root)',
     async () => {
       const release = await lockFile(path);
       expect((await other(apart)).says).toBe('refused');
@@ -83,7 +86,7 @@ describe('lockFile', () => {
     },
   );
 
-  it('is taken over from an earlier program that is gone, whatever its file says', async () => {
+  it('is taken over from an older release that has exited, whatever the file contains', async () => {
     for (const content of [
       '999999999 1\n',
       `${process.pid} 12\n`,
@@ -99,13 +102,13 @@ describe('lockFile', () => {
     }
   });
 
-  it('notices an earlier program that runs in another container, by its store of items', async () => {
+  it('detects an older release that runs in another container by its open item store', async () => {
     mkdirSync(join(folder, 'n1'));
     const items = new ClassicLevel(join(folder, 'n1/items'));
     await items.open();
     const kept = readFileSync(join(folder, 'n1/items/CURRENT'));
     await items.close();
-    // The process id is of another container: here it names nobody.
+    // The process id belongs to another container, so no such process exists here.
     writeFileSync(path, '999999999 1\n');
     const code = `
       import { ClassicLevel } from 'classic-level';
@@ -140,7 +143,7 @@ describe('a network file system', () => {
     ['fuse.sshfs', 0x65735546, 51],
     [undefined, 0x65735546, 52],
     [undefined, 0xef53, 0],
-  ])('is told: %s', (kind, type, device) => {
+  ])('is recognized: %s', (kind, type, device) => {
     expect(networkKind(type, mounts, device)).toBe(kind);
   });
 });

@@ -1,17 +1,17 @@
-/** Writes to a recorded region until its members have dropped slots of their logs. */
+/** Writes to a recorded region until its members have truncated their logs. */
 import { fetchPage } from '../../src/services/region/fetchPage.ts';
 import type { NodeStatus } from '../../src/services/node/status/nodeStatus.ts';
 import type { RecordedRegion } from './recordedRegion.ts';
 
-/** More in all than a log keeps in memory of what is needed no more. */
+/** Together, the values exceed the amount of obsolete entries that a log retains in memory. */
 const valueBytes = 256 << 10;
 const values = 5;
 const withinMs = 60_000;
 const pollMs = 50;
-/** One that is stopped does not answer. */
+/** A suspended node never responds. */
 const timeoutMs = 500;
 
-/** How many slots each member that answers has dropped. */
+/** Returns the number of truncated slots of each member that responds. */
 async function bases({ region }: RecordedRegion): Promise<number[]> {
   const { nodes } = region.dev.region;
   const pages = await Promise.all(
@@ -31,7 +31,7 @@ export async function logsAreCut(recorded: RecordedRegion, members = 3): Promise
   for (;;) {
     const found = await bases(recorded);
     if (found.filter((base) => base > before).length >= members) return;
-    if (performance.now() > endAt) throw new Error(`logs are not cut: ${found.join(', ')}`);
+    if (performance.now() > endAt) throw new Error(`logs were not truncated: ${found.join(', ')}`);
     await new Promise((done) => setTimeout(done, pollMs));
   }
 }

@@ -1,4 +1,4 @@
-/** Waits for the members of a group of a region, as its control plane shows them. */
+/** Helpers that inspect a group's members as the control plane reports them. */
 import { fetchPage } from '../../src/services/region/fetchPage.ts';
 import type { RegionStatus } from '../../src/services/control/regionStatus.ts';
 import { pollMs, type ProcessRegion } from './processRegion.ts';
@@ -19,7 +19,7 @@ export const allUp = (members: Members): boolean =>
 export const allStorage = (members: Members): boolean =>
   members.every(({ role }) => role === 'storage');
 
-/** Waits until the members are as they should be, and tells how long it took. */
+/** Waits until the members satisfy the predicate, and returns the elapsed time in milliseconds. */
 export async function membersAre(
   region: ProcessRegion,
   right: (members: Members) => boolean,

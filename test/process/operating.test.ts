@@ -1,6 +1,7 @@
 /**
- * What is shipped for operators fits the program: units pass systemd's own check, and the commands of
- * units and container start what they say.
+ * Checks the files shipped for operators against the program. The systemd units must pass
+ * `systemd-analyze verify`, and the commands in the units and the Containerfile must start a
+ * region.
  */
 import { spawnSync } from 'node:child_process';
 import { copyFileSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
@@ -20,8 +21,8 @@ const read = (name: string): string => readFileSync(join(folder, name), 'utf8');
 const units = readdirSync(folder).filter((name) => name.endsWith('.service'));
 const canVerify = spawnSync('systemd-analyze', ['--version']).status === 0;
 
-describe('the units of systemd', () => {
-  it.skipIf(!canVerify)('pass its own check (skipped without it)', () => {
+describe('the systemd units', () => {
+  it.skipIf(!canVerify)('pass systemd-analyze verify (skipped if it is not installed)', () => {
     const checked = mkdtempSync(join(tmpdir(), 'triad-units-'));
     const names = units.map((name) => {
       const own = name.replace('@.', '@n1.');
@@ -35,7 +36,7 @@ describe('the units of systemd', () => {
     expect([status, stderr]).toEqual([0, '']);
   });
 
-  it.each(units)('%s is started again for ever, and has the archive as the manual says', (name) => {
+  it.each(units)('%s restarts without limit, and configures the archive as the manual describes', (name) => {
     const manual = readFileSync(join(repository, 'docs/triad/operating/deploy.md'), 'utf8');
     const unit = read(name);
     expect(unit.split('[Service]')[0]).toMatch(/^StartLimitIntervalSec=0$/m);
@@ -47,13 +48,13 @@ describe('the units of systemd', () => {
   });
 });
 
-/** The command lines of the program that a file shows or runs. */
+/** Extracts the triad command lines that a file shows or runs. */
 const commandsOf = (text: string): string[][] =>
   [...text.matchAll(/triad ((?:node|control|endpoint) --config .*)$/gm)].map(([, rest = '']) =>
     rest.split(' '),
   );
 
-/** What the container runs by itself, and with the arguments that its file shows. */
+/** Returns the container's default command, followed by the examples in the Containerfile. */
 function containerCommands(): string[][] {
   const text = read('Containerfile');
   const listOf = (word: string): string[] =>
@@ -66,11 +67,11 @@ function containerCommands(): string[][] {
   return [listOf('CMD'), ...commandsOf(text)].map((args) => [file, ...first, ...args]);
 }
 
-it('the commands of units and container run a region, which SIGTERM ends', async () => {
+it('the commands of the units and the container run a region, which stops on SIGTERM', async () => {
   const data = mkdtempSync(join(tmpdir(), 'triad-commands-'));
   const [controlPort = 0, port = 0] = await freePorts(2, '127.0.0.1');
   const layout = { folder: data, groups: 1, inMemory: false, controlPort };
-  // The first start is made by hand.
+  // Create the region first, as an operator does by hand.
   const { region, close } = await startInProcessRegion({
     ...layout,
     logger: pino({ level: 'silent' }),
@@ -87,14 +88,14 @@ it('the commands of units and container run a region, which SIGTERM ends', async
     execa(process.execPath, args, { cwd: data, reject: false });
   const status = () => fetch(`http://127.0.0.1:${controlPort}/status`).then(({ ok }) => ok);
 
-  // Without n3 a write needs both of the others.
+  // n3 is not started, so a write needs both of the other nodes.
   const started = [ofControl!, ofUnit!, ofContainersNode!, ofEndpoint!].map(start);
   try {
     expect(await client.putIf('k', 'after', 'before')).toBe(true);
     await expect.poll(status, { timeout: 60_000 }).toBe(true);
     const probe = () => fetch(`http://127.0.0.1:${port}/ready`).then(({ ok }) => ok);
     await expect.poll(probe, { timeout: 60_000 }).toBe(true);
-    // The container's own command is a control plane too, and needs that port.
+    // The container's default command also runs a control plane, which needs the same port.
     started[0]!.kill('SIGTERM');
     await started[0];
     started.push(start(ofContainer!));

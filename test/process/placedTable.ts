@@ -1,4 +1,4 @@
-/** A table with groups for itself in a region of processes, whose items a workload writes and reads. */
+/** A table with its own groups in a region of real processes, for a workload to write and read. */
 import { severalText } from '../../src/item/change.ts';
 import { Tables } from '../../src/api/table/tables.ts';
 import { NodeAsks } from '../../src/services/control/nodeAsks.ts';
@@ -22,7 +22,7 @@ export interface PlacedTable {
   close(): void;
 }
 
-/** `name`: of the table, which has one group at first. */
+/** Creates a table called `name`, which starts with one group. */
 export async function placedTable(
   { client, dev: { region } }: ProcessRegion,
   name: string,

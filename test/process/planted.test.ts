@@ -1,4 +1,4 @@
-/** The checks of this room can fail: nodes with a planted bug are found out. */
+/** Negative control for the tests in this directory: they must detect a seeded bug in the nodes. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -15,25 +15,25 @@ import type { ProcessRegion } from './processRegion.ts';
 
 const microseconds = (): number => Math.round(performance.now() * 1000);
 
-/** For whoever asks one node alone: enough on a busy machine. */
+/** The timeout of a client that talks to a single node. It is long enough for a busy machine. */
 const timeoutMs = 3_000;
 
-/** The node that leads, by its answer to a strong read: one that was seen to may do so no more. */
-async function leading(region: ProcessRegion): Promise<{ leader: string; asking: Client }> {
+/** Finds the leader and connects to it alone. A strong read confirms that it still leads. */
+async function leading(region: ProcessRegion): Promise<{ leader: string; leaderClient: Client }> {
   for (;;) {
     const leader = await region.leaderOf(1);
     const node = region.dev.region.nodes.filter(({ id }) => id === leader);
-    const asking = connect(node, 1, { timeoutMs });
-    const answers = await asking.get('k').then(
+    const leaderClient = connect(node, 1, { timeoutMs });
+    const answers = await leaderClient.get('k').then(
       () => true,
       () => false,
     );
-    if (answers) return { leader, asking };
-    asking.close();
+    if (answers) return { leader, leaderClient };
+    leaderClient.close();
   }
 }
 
-/** A leader is cut off, another one writes, and the first is asked. */
+/** Partitions the leader, writes through a new leader, and then reads from the old one. */
 async function historyOfACut(plant?: Plant): Promise<Operation[]> {
   const bug = plant === undefined ? undefined : planted(plant);
   const folder = mkdtempSync(join(tmpdir(), 'triad-planted-'));
@@ -52,7 +52,7 @@ async function historyOfACut(plant?: Plant): Promise<Operation[]> {
   };
   try {
     await put('before');
-    const { leader, asking } = await leading(region);
+    const { leader, leaderClient } = await leading(region);
     const { nodes } = region.dev.region;
     for (const { id } of nodes.filter(({ id }) => id !== leader)) {
       cuts.cut(id, leader);
@@ -60,7 +60,7 @@ async function historyOfACut(plant?: Plant): Promise<Operation[]> {
     }
     await put('after');
     const invoke = microseconds();
-    const read = await asking.get('k').then(
+    const read = await leaderClient.get('k').then(
       (result) => ({ status: 'ok', result }) as const,
       () => ({ status: 'fail' }) as const,
     );
@@ -72,7 +72,7 @@ async function historyOfACut(plant?: Plant): Promise<Operation[]> {
       invoke,
       return: microseconds(),
     });
-    asking.close();
+    leaderClient.close();
   } finally {
     await region.close();
     await cuts.close();
@@ -82,8 +82,8 @@ async function historyOfACut(plant?: Plant): Promise<Operation[]> {
   return history;
 }
 
-describe('a leader that is cut off beyond its lease', () => {
-  it('reads stale where it does not look at its lease, and the history tells', async () => {
+describe('a leader that is partitioned beyond its lease', () => {
+  it('serves a stale read if it ignores its lease, and the history check detects that', async () => {
     const history = await historyOfACut({
       file: 'protocol/replication/operators.js',
       find: 'return isQuorum(holding, state.group.members.length);',
@@ -94,7 +94,7 @@ describe('a leader that is cut off beyond its lease', () => {
     expect(reason).toContain('"before"');
   });
 
-  it('reads nothing stale as it is', async () => {
+  it('serves no stale read without the seeded bug', async () => {
     const history = await historyOfACut();
     expect(checkLinearizable(history, kv).verdict).toBe('ok');
   });

@@ -1,6 +1,6 @@
 /**
- * The build with a bug planted in it: a copy, one of whose files differs in one place. It stands
- * beside the build, where its packages are found.
+ * Creates a copy of the build with one seeded bug. The copy is placed inside dist/, so that it
+ * resolves the same packages.
  */
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,7 +13,7 @@ export interface Planted {
 }
 
 export interface Plant {
-  /** Below dist/src. */
+  /** A path relative to dist/src. */
   readonly file: string;
   /** Must occur exactly once. */
   readonly find: string;
@@ -22,7 +22,7 @@ export interface Plant {
 
 export function planted({ file, find, replace }: Plant): Planted {
   const folder = mkdtempSync(join(dist, 'planted-'));
-  // One level down, the copy does not find the bundle, which lacks the bug.
+  // Nest the copy one level deeper, so that it does not load the bundle, which lacks the bug.
   const copy = join(folder, 'src');
   cpSync(join(dist, 'src'), copy, { recursive: true, filter: (path) => !/\.(map|ts)$/.test(path) });
   const path = join(copy, file);

@@ -1,6 +1,6 @@
 /**
- * A region of real processes for tests: `triad dev` as a library, on a temporary folder, with ways
- * to kill, stop and find its processes.
+ * A region of real processes for tests. It runs `triad dev` as a library in a temporary folder, and
+ * can kill, suspend and look up its processes.
  */
 import { existsSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -18,7 +18,7 @@ import type { NodeStatus } from '../../src/services/node/status/nodeStatus.ts';
 const repository = join(import.meta.dirname, '../..');
 const main = join(repository, 'dist/src/main.js');
 
-/** The processes run what was built: an old build would test yesterday's code. */
+/** The processes run the build, so a stale build would test old code. */
 function refuseOldBuild(): void {
   const stamp = join(repository, 'dist/src/.tsbuildinfo');
   const builtAt = existsSync(main) && existsSync(stamp) ? statSync(stamp).mtimeMs : 0;
@@ -41,10 +41,10 @@ export interface ProcessRegion {
   readonly dev: DevRegion;
   readonly folder: string;
   readonly client: Client;
-  /** The node that leads a group and serves. Waits until there is one. */
+  /** Waits until a group has a serving leader, and returns its node. */
   leaderOf(group: number): Promise<string>;
   kill(node: string, signal: NodeJS.Signals): void;
-  /** Kills a node and removes all it kept; it starts again with nothing. */
+  /** Kills a node, deletes its data, and restarts it empty. */
   wipe(node: string): Promise<void>;
   close(): Promise<void>;
 }
@@ -53,13 +53,14 @@ export interface ProcessRegionOptions {
   readonly groups: number;
   readonly configOf?: NonNullable<DevRegionOptions['configOf']>;
   readonly hosts?: NonNullable<DevRegionOptions['hosts']>;
-  /** A build with a planted bug; see planted.ts. */
+  /** The entry point of a build with a seeded bug. See test/process/planted.ts. */
   readonly program?: string;
-  /** Every node records its steps into a file of its name in this folder. */
+  /** A folder in which each node records its steps, in a file named after the node. */
   readonly record?: string;
+  /** Starts the nodes with `--held`, so that they check their steps against the specs. */
   readonly held?: boolean;
   readonly launch?: NonNullable<DevRegionOptions['launch']>;
-  /** Done to the region's folder before anything is in it. */
+  /** Runs on the region's folder while it is still empty. */
   readonly prepare?: (folder: string) => void | Promise<void>;
   readonly archive?: NonNullable<DevRegionOptions['archive']>;
   /** Added to the environment of the processes. */
@@ -70,7 +71,10 @@ const leaderWithinMs = 30_000;
 /** Polling without a pause takes the CPU from the processes that the test waits for. */
 export const pollMs = 50;
 
-/** One that was not told yet which region this is cannot vote: with another one cut off nobody would lead. */
+/**
+ * Waits until every node knows the region's identity. A node cannot vote before that, so
+ * partitioning another node would leave the group without a leader.
+ */
 async function allBegun({ region }: DevRegion): Promise<void> {
   const histories = async (): Promise<readonly (string | undefined)[]> =>
     Promise.all(
@@ -87,7 +91,7 @@ export async function processRegion(o: ProcessRegionOptions): Promise<ProcessReg
   const folder = mkdtempSync(join(tmpdir(), 'triad-process-'));
   const { program = main, prepare, environment, ...layout } = o;
   await prepare?.(folder);
-  // Regions of several test files, and of several runs, stand side by side.
+  // Use a free port, because other test files and test runs start regions concurrently.
   const [controlPort = 0] = await freePorts(1, '127.0.0.1');
   const dev = await startDevRegion({
     ...layout,
@@ -114,7 +118,7 @@ export async function processRegion(o: ProcessRegionOptions): Promise<ProcessReg
     const leads = (seen as (NodeStatus | undefined)[]).filter((status) =>
       status?.groups.some((each) => each.group === group && each.serving),
     );
-    // Two at once are what a planted bug can show for a moment.
+    // A seeded bug can briefly produce two serving leaders.
     return leads.length === 1 ? leads[0]?.node : undefined;
   };
   return {

@@ -1,6 +1,6 @@
 /**
- * A region of real processes that record what they do, with clients whose calls are a history: at
- * the end the recordings are held to the spec, and the history to linearizability.
+ * A region of real processes that record their steps, with clients that record a history. At the
+ * end, the recordings are checked against the spec, and the history is checked for linearizability.
  */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -25,16 +25,16 @@ export interface Checked {
 export interface RecordedRegion {
   readonly region: ProcessRegion;
   readonly calls: RecordedCalls;
-  /** Removes what a node kept; it does not run. */
+  /** Deletes the data of a node, which must not be running. */
   forget(node: string): void;
-  /** Ends the region and checks what was recorded. */
+  /** Stops the region and checks the recordings and the history. */
   check(): Promise<Checked>;
-  /** Ends the region where that was not done, and removes all that it wrote. */
+  /** Stops the region if it is still running, and deletes all its files. */
   end(): Promise<void>;
 }
 
 const microseconds = (): number => Math.round(performance.now() * 1000);
-/** A fifth of the lease: the run is counted in ticks of a part of it. */
+/** A fifth of the lease. Trace validation measures time in ticks that are a fraction of this. */
 const driftMs = 200;
 
 type Call = Pick<Operation, 'op' | 'key' | 'value' | 'eventual'>;
@@ -43,7 +43,7 @@ export class RecordedCalls {
   readonly history: Operation[] = [];
   #count = 0;
 
-  /** A value that was never written. */
+  /** Returns a value that has not been written before. */
   next(): string {
     return `v${(this.#count += 1)}`;
   }
@@ -83,7 +83,7 @@ export class RecordedCalls {
     return this.run({ op: 'get', key, eventual: true }, () => client.eventualGet(key));
   }
 
-  /** So many rounds of every kind of call, by as many clients as there are keys. */
+  /** Runs `rounds` rounds of every kind of call, with one concurrent client per key. */
   async burst(client: Client, keys: readonly string[], rounds: number): Promise<void> {
     const rest = async (own: number): Promise<void> => {
       for (let round = 0; round < rounds; round += 1) {
@@ -126,7 +126,7 @@ export async function recordedRegion({
   return {
     region,
     calls,
-    // Its data lie where its config does.
+    // A node's data folder is next to its config file.
     forget: (node) => rmSync(join(folder, 'config', node), { recursive: true }),
     async check() {
       await close();

@@ -1,6 +1,6 @@
 /**
- * What a program cannot do it refuses, with what is wrong, where, and what to do next; and nothing
- * is touched: not a byte of what was there, not a file more.
+ * Tests how `triad` refuses to start. The message must say what is wrong, where, and what to do
+ * next, and no file may be created or modified.
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -34,19 +34,19 @@ const limitMs = 180_000;
 
 interface Ended {
   readonly code: number | null;
-  readonly said: string;
+  readonly stderr: string;
 }
 
-/** Runs `triad` until it ends; one that does not is the test's to time out on. */
+/** Runs `triad` until it exits. If it hangs, the test times out. */
 async function triad(...args: string[]): Promise<Ended> {
   const child = spawn(process.execPath, [main, ...args], {
     stdio: ['ignore', 'ignore', 'pipe'],
     env: { ...process.env, TRIAD_LOG: 'silent' },
   });
-  let said = '';
-  child.stderr.on('data', (chunk: Buffer) => (said += chunk.toString()));
+  let stderr = '';
+  child.stderr.on('data', (chunk: Buffer) => (stderr += chunk.toString()));
   const [code] = (await once(child, 'close')) as [number | null];
-  return { code, said };
+  return { code, stderr };
 }
 
 async function listening(port = 0): Promise<{ port: number; server: Server }> {
@@ -62,7 +62,7 @@ beforeAll(async () => {
   root = mkdtempSync(join(tmpdir(), 'triad-refusals-'));
   region = await processRegion({ groups: 1 });
   await region.client.put('a', 'b');
-  // Another region that ran and was stopped: a copy of this one, at ports of its own.
+  // Make a second, stopped region by copying this one and giving it its own ports.
   const ids = region.dev.region.nodes.map(({ id }) => id);
   await Promise.all(ids.map((id) => region.dev.halt(id)));
   stopped = join(root, 'stopped');
@@ -84,19 +84,19 @@ afterAll(async () => {
 });
 
 describe('triad dev', () => {
-  it('refuses a folder that cannot be made, also below /proc', { timeout: limitMs }, async () => {
+  it('refuses a folder that cannot be created, including one below /proc', { timeout: limitMs }, async () => {
     const file = join(root, 'file');
     writeFileSync(file, '');
     for (const folder of ['/proc/triad', join(file, 'region'), file]) {
-      const { code, said } = await triad('dev', '--data', folder);
-      expect([code, said]).toEqual([1, expect.stringContaining(`triad dev: ${folder} cannot`)]);
-      expect(said).toMatch(/Pass a writable folder to --data\.\n$/);
+      const { code, stderr } = await triad('dev', '--data', folder);
+      expect([code, stderr]).toEqual([1, expect.stringContaining(`triad dev: ${folder} cannot`)]);
+      expect(stderr).toMatch(/Pass a writable folder to --data\.\n$/);
     }
     expect([existsSync('/proc/triad'), readFileSync(file, 'utf8')]).toEqual([false, '']);
   });
 
   it.skipIf(!canMount)(
-    'refuses a folder that cannot be written (skipped where none can be mounted)',
+    'refuses a read-only folder (skipped if tmpfs cannot be mounted)',
     { timeout: limitMs },
     async () => {
       const folder = join(root, 'read-only');
@@ -104,8 +104,8 @@ describe('triad dev', () => {
       execFileSync('mount', ['-t', 'tmpfs', '-o', 'ro', 'tmpfs', folder]);
       try {
         for (const data of [folder, join(folder, 'below')]) {
-          const { code, said } = await triad('dev', '--data', data);
-          expect([code, said]).toEqual([1, expect.stringMatching(/EROFS.*to --data\.\n$/)]);
+          const { code, stderr } = await triad('dev', '--data', data);
+          expect([code, stderr]).toEqual([1, expect.stringMatching(/EROFS.*to --data\.\n$/)]);
         }
       } finally {
         execFileSync('umount', [folder]);
@@ -114,17 +114,17 @@ describe('triad dev', () => {
     },
   );
 
-  it('refuses a folder on which a region runs', { timeout: limitMs }, async () => {
+  it('refuses a folder in which a region is running', { timeout: limitMs }, async () => {
     const link = join(root, 'link');
     symlinkSync(region.folder, link);
     const config = readFileSync(join(region.folder, 'region.json'));
     for (const folder of [region.folder, link]) {
-      const { code, said } = await triad('dev', '--data', folder);
-      expect([code, said]).toEqual([
+      const { code, stderr } = await triad('dev', '--data', folder);
+      expect([code, stderr]).toEqual([
         1,
         expect.stringContaining('a region is already running in this folder'),
       ]);
-      expect(said).toContain('Stop it, or pass another folder to --data.');
+      expect(stderr).toContain('Stop it, or pass another folder to --data.');
     }
     expect(readFileSync(join(region.folder, 'region.json'))).toEqual(config);
     await region.client.put('a', 'still there');
@@ -133,40 +133,40 @@ describe('triad dev', () => {
   it('refuses a port that is in use, and leaves nothing behind', { timeout: limitMs }, async () => {
     const { port, server } = await listening();
     const fresh = join(root, 'fresh');
-    const { code, said } = await triad('dev', '--data', join(fresh, 'er'), '--control', `${port}`);
+    const { code, stderr } = await triad('dev', '--data', join(fresh, 'er'), '--control', `${port}`);
     server.close();
-    expect([code, said]).toEqual([
+    expect([code, stderr]).toEqual([
       1,
       expect.stringContaining(`127.0.0.1:${port}, needed by the control`),
     ]);
-    expect(said).toContain('choose another with --control');
+    expect(stderr).toContain('choose another with --control');
     expect(existsSync(fresh)).toBe(false);
   });
 
   it(
-    'ends where the endpoint cannot start beside a region in its process',
+    'exits if the endpoint of an in-process region cannot start',
     { timeout: limitMs },
     async () => {
       const [port] = await freePorts(1, '127.0.0.1');
-      // It is free until the control plane takes it.
+      // The port is free until the control plane binds it.
       const flags = `--in-process --in-memory --groups 1 --control ${port} --port ${port}`;
-      const { code, said } = await triad('dev', ...flags.split(' '));
-      expect([code, said]).toEqual([1, expect.stringContaining('needed by the endpoint')]);
+      const { code, stderr } = await triad('dev', ...flags.split(' '));
+      expect([code, stderr]).toEqual([1, expect.stringContaining('needed by the endpoint')]);
     },
   );
 
-  it('refuses a port of an old region that is in use', { timeout: limitMs }, async () => {
+  it('refuses to start an existing region if one of its ports is in use', { timeout: limitMs }, async () => {
     const config = JSON.parse(readFileSync(join(stopped, 'region.json'), 'utf8')) as RegionConfig;
     const before = contentOf(stopped);
-    // A region that was killed a moment ago has its folder no longer.
+    // A stale lock file, as left by a killed region, must not block the folder.
     writeFileSync(join(stopped, 'region.lock'), '999999999 1\n');
     const { port, server } = await listening(config.nodes[1]!.address.port);
     const dev = await triad('dev', '--data', stopped);
     const node = await triad('node', '--config', join(stopped, 'region.json'), '--node', 'n2');
     server.close();
-    for (const { code, said } of [dev, node]) {
-      expect([code, said]).toEqual([1, expect.stringContaining(`:${port}, needed by n2`)]);
-      expect(said).toMatch(/Stop the process that uses the port, or change /);
+    for (const { code, stderr } of [dev, node]) {
+      expect([code, stderr]).toEqual([1, expect.stringContaining(`:${port}, needed by n2`)]);
+      expect(stderr).toMatch(/Stop the process that uses the port, or change /);
     }
     expect(contentOf(stopped)).toEqual(before);
   });
@@ -177,8 +177,8 @@ describe('triad dev', () => {
     const config = JSON.parse(readFileSync(join(stopped, 'region.json'), 'utf8')) as RegionConfig;
     writeFileSync(join(folder, 'region.json'), JSON.stringify({ ...config, shards: 3 }));
     const before = contentOf(folder);
-    const { code, said } = await triad('dev', '--data', folder);
-    expect([code, said]).toEqual([2, expect.stringMatching(/region\.json: .*'shards'/)]);
+    const { code, stderr } = await triad('dev', '--data', folder);
+    expect([code, stderr]).toEqual([2, expect.stringMatching(/region\.json: .*'shards'/)]);
     expect(contentOf(folder)).toEqual(before);
   });
 
@@ -189,13 +189,13 @@ describe('triad dev', () => {
     ['--control', '0'],
     ['--control', '65536'],
   ])('refuses %s %s', { timeout: limitMs }, async (flag, value) => {
-    const { code, said } = await triad('dev', flag, value);
-    expect([code, said]).toEqual([2, expect.stringContaining(`Failed to parse "${value}"`)]);
+    const { code, stderr } = await triad('dev', flag, value);
+    expect([code, stderr]).toEqual([2, expect.stringContaining(`Failed to parse "${value}"`)]);
   });
 });
 
 describe('triad node', () => {
-  it('refuses a config that is no region, and tells all faults', { timeout: limitMs }, async () => {
+  it('refuses an invalid region config, and lists all its errors', { timeout: limitMs }, async () => {
     const path = join(root, 'no-region.json');
     const config = JSON.parse(readFileSync(join(stopped, 'region.json'), 'utf8')) as RegionConfig;
     const [first, second] = config.nodes;
@@ -210,8 +210,8 @@ describe('triad node', () => {
         groups: [{ number: 2, members: wrong }],
       }),
     );
-    const { code, said } = await triad('node', '--config', path, '--node', 'n1');
-    const faults = said.trim().replace(`triad node: ${path}: `, '').split('; ');
+    const { code, stderr } = await triad('node', '--config', path, '--node', 'n1');
+    const faults = stderr.trim().replace(`triad node: ${path}: `, '').split('; ');
     const { host, port } = first!.address;
     expect([code, faults]).toEqual([
       2,
@@ -229,10 +229,10 @@ describe('triad node', () => {
     ]);
   });
 
-  it('refuses a node that is none, and makes no folder for it', { timeout: limitMs }, async () => {
+  it('refuses an unknown node, and creates no folder for it', { timeout: limitMs }, async () => {
     const path = join(stopped, 'region.json');
-    const { code, said } = await triad('node', '--config', path, '--node', 'n9');
-    expect([code, said]).toEqual([
+    const { code, stderr } = await triad('node', '--config', path, '--node', 'n9');
+    expect([code, stderr]).toEqual([
       2,
       expect.stringContaining("not one of the region's nodes: n1, n2"),
     ]);
@@ -242,7 +242,7 @@ describe('triad node', () => {
   const node = (): Promise<Ended> =>
     triad('node', '--config', join(stopped, 'region.json'), '--node', 'n1');
 
-  it('refuses data of another config, and touches none', { timeout: limitMs }, async () => {
+  it('refuses data that belongs to another config, and leaves it unchanged', { timeout: limitMs }, async () => {
     const path = join(stopped, 'region.json');
     const text = readFileSync(path, 'utf8');
     const config = JSON.parse(text) as RegionConfig;
@@ -258,16 +258,16 @@ describe('triad node', () => {
       ],
       [{ region: 'other' }, "its data belongs to the region 'local'"],
     ];
-    for (const [change, said] of changes) {
+    for (const [change, message] of changes) {
       writeFileSync(path, JSON.stringify({ ...config, ...change }));
       const before = contentOf(stopped);
       const ended = await node();
-      expect([ended.code, ended.said]).toEqual([2, expect.stringContaining(said)]);
-      expect(ended.said).toMatch(/Restore the region's original region\.json/);
+      expect([ended.code, ended.stderr]).toEqual([2, expect.stringContaining(message)]);
+      expect(ended.stderr).toMatch(/Restore the region's original region\.json/);
       expect(contentOf(stopped)).toEqual(before);
     }
     writeFileSync(path, text);
-    // The folders of two nodes change places.
+    // Swap the folders of two nodes.
     const [own, other] = [join(stopped, 'n1'), join(stopped, 'n2')];
     const exchange = (): void => {
       renameSync(own, `${own}.aside`);
@@ -275,18 +275,18 @@ describe('triad node', () => {
       renameSync(`${own}.aside`, other);
     };
     exchange();
-    const { code, said } = await node();
+    const { code, stderr } = await node();
     exchange();
-    expect([code, said]).toEqual([
+    expect([code, stderr]).toEqual([
       2,
       expect.stringContaining('belongs to n2. Start n2 on that data'),
     ]);
   });
 
-  /** No kind of file has had so many. */
+  /** Higher than the format version of any kind of file. */
   const newerFormat = 1_000;
 
-  /** The first 16 bytes of a file say its format; see src/storage/fileFormat.ts. */
+  /** The first 16 bytes of a file identify its format. See src/storage/fileFormat.ts. */
   function makeNewer(path: string): void {
     const bytes = readFileSync(path);
     bytes.writeUInt32LE(newerFormat, 8);
@@ -294,7 +294,7 @@ describe('triad node', () => {
     writeFileSync(path, bytes);
   }
 
-  it('refuses files of a newer format, and touches none', { timeout: limitMs }, async () => {
+  it('refuses files in a newer format, and leaves them unchanged', { timeout: limitMs }, async () => {
     const folder = join(stopped, 'n1');
     const names = readdirSync(folder).filter((name) =>
       /^manifest|\.wal$|^items-format$/.test(name),
@@ -305,9 +305,9 @@ describe('triad node', () => {
       const kept = readFileSync(path);
       makeNewer(path);
       const before = contentOf(stopped);
-      const { code, said } = await node();
-      expect([name, code, said]).toEqual([name, 1, expect.stringContaining(`${name} has format`)]);
-      expect(said).toMatch(/Run a newer version, or use another data folder\./);
+      const { code, stderr } = await node();
+      expect([name, code, stderr]).toEqual([name, 1, expect.stringContaining(`${name} has format`)]);
+      expect(stderr).toMatch(/Run a newer version, or use another data folder\./);
       expect([name, contentOf(stopped)]).toEqual([name, before]);
       writeFileSync(path, kept);
     }

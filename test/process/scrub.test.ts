@@ -1,6 +1,7 @@
 /**
- * What `triad scrub` says of a region of real processes: while clients write all is equal, and each
- * kind of damage is found and named, in a live copy, in the code of all of them, in the archive.
+ * Runs `triad scrub` on a region of real processes. It must find no difference while clients write,
+ * and must locate each kind of damage: in one live copy, in the archive, and from a bug that all
+ * replicas share.
  */
 import { execa } from 'execa';
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -52,7 +53,7 @@ async function written(region: ProcessRegion, node: string, text: string): Promi
     await region.client.put('other', 'value');
     await setTimeout(pollMs);
   }
-  throw new Error(`${node} has nowhere written ${text}`);
+  throw new Error(`${node} has not written ${text}`);
 }
 
 async function answers(region: ProcessRegion, node: string): Promise<void> {
@@ -74,7 +75,7 @@ const segmentsOf = (folder: string): string[] =>
     .sort();
 
 describe('a scrub', { timeout: limitMs }, () => {
-  it('finds all equal while clients write, and what is damaged, where it is', async () => {
+  it('finds no difference while clients write, and locates damage', async () => {
     const region = await processRegion({ groups: 2 });
     try {
       const workload = startWorkload({ client: region.client, name: 'scrub' });
@@ -92,7 +93,10 @@ describe('a scrub', { timeout: limitMs }, () => {
     }
   });
 
-  /** n2 loses one item at rest, as by a flipped bit in a key, which no check at startup can notice. */
+  /**
+   * Deletes one item from n2's store. A flipped bit in a key has the same effect, and no check at
+   * startup can detect it.
+   */
   async function damagedCopy(region: ProcessRegion): Promise<void> {
     await region.dev.halt('control');
     await put(region, 1, 40);
@@ -107,7 +111,7 @@ describe('a scrub', { timeout: limitMs }, () => {
     await store.close();
     region.dev.resume('n2');
     await answers(region, 'n2');
-    // It may have led: a scrub waits for a leader, but not for long.
+    // n2 may have been a leader, and a scrub waits only briefly for a new one.
     for (const group of [1, 2]) await region.leaderOf(group);
     const report = await scrubbed(region);
     const shown = scrubText(report);
@@ -126,7 +130,7 @@ describe('a scrub', { timeout: limitMs }, () => {
     ]);
   }
 
-  /** A bit of the archive flips, and a segment of it is lost. */
+  /** Flips a bit in an archive segment, and then deletes the segment. */
   async function damagedArchive(region: ProcessRegion): Promise<void> {
     const folder = archived(region, 1);
     const [first = ''] = segmentsOf(folder);
@@ -143,7 +147,9 @@ describe('a scrub', { timeout: limitMs }, () => {
     expect(scrubExitCode(report)).toBe(1);
   }
 
-  /** It waits for a node that sleeps, and is told to end. */
+  /**
+   * Interrupts a scrub that is waiting for a suspended node. It must remove its temporary folder.
+   */
   async function interrupted(
     region: ProcessRegion,
     run: () => Promise<{ exitCode?: number }> & { kill(signal: 'SIGINT'): boolean },
@@ -163,7 +169,7 @@ describe('a scrub', { timeout: limitMs }, () => {
     expect(made()).not.toContain(own);
   }
 
-  it('tells as a command, by an archive in S3, what is away and what all replicas do wrong', async () => {
+  it('as a command with an S3 archive, reports an unavailable node and a bug in all replicas', async () => {
     const s3 = await s3Server();
     const bug = planted({
       file: 'services/replica/items.js',
@@ -188,7 +194,7 @@ describe('a scrub', { timeout: limitMs }, () => {
       expect([equal.exitCode, equal.stdout]).toEqual([0, expect.stringContaining('"equal"')]);
       const [group] = (JSON.parse(equal.stdout) as ScrubReport).groups;
       expect(group).toMatchObject({ verdict: 'equal', rebuilt: { items: 30 } });
-      // Nobody takes the place of a node that is away.
+      // Stop the control plane, so that it does not replace the unavailable node.
       await region.dev.halt('control');
       const leader = await region.leaderOf(1);
       const follower = ['n1', 'n2', 'n3'].find((node) => node !== leader)!;

@@ -1,7 +1,8 @@
 /**
- * Groups of a table split on real processes while clients write and read: what was acknowledged is there, once,
- * and nothing read is stale. With BISIM_LONG=1 as much as a region must bear: 50,000 operations, 20 splits, and
- * 5 nodes that lose all they have; and once more while replicas move to another node.
+ * Splits a table's groups on real processes while clients write and read. Every acknowledged write
+ * must be applied exactly once, and no read may be stale. BISIM_LONG=1 runs the full load: 50,000
+ * operations, 20 splits and 5 wiped nodes, and then repeats the splits while replicas move to
+ * another node.
  *
  * The long tier (BISIM_LONG=1) takes 2 minutes.
  */
@@ -22,14 +23,17 @@ const [splits, operations] = isLong ? [20, 50_000] : [4, 1_000];
 const nodes = ['n1', 'n2', 'n3'];
 const limitMs = 900_000;
 
-/** Until it has all groups again: a second disk that is lost before would be one too many. */
+/**
+ * Wipes a node and waits until it hosts all groups again. Losing a second disk before that would
+ * exceed the fault tolerance.
+ */
 async function replace(region: ProcessRegion, node: string, newest: number): Promise<void> {
   await region.wipe(node);
   const isWhole = (members: Members): boolean =>
     on(members, node) !== undefined && allUp(members) && allStorage(members);
   const lacking = async (): Promise<unknown> => {
     const { groups } = (await fetchPage(region.dev.region.control, '/status')) as RegionStatus;
-    // The control plane hears a moment late of splits that it has not made.
+    // The control plane learns of splits that it did not initiate with a short delay.
     if (!groups.some(({ group }) => group === newest)) return [newest];
     return groups.filter(({ members }) => !isWhole(members));
   };
@@ -37,7 +41,9 @@ async function replace(region: ProcessRegion, node: string, newest: number): Pro
   await expect.poll(lacking, { timeout: 60_000, interval: 250 }).toEqual([]);
 }
 
-/** What happens after a split; tells whether the next one is left undisturbed by it. */
+/**
+ * Runs after each split. Returns whether the next split will be unaffected by an injected fault.
+ */
 type Between = (region: ProcessRegion, split: { i: number; child: number }) => Promise<boolean>;
 
 async function splitUnderLoad(o: Pick<ProcessRegionOptions, 'hosts'>, between: Between) {
@@ -54,7 +60,7 @@ async function splitUnderLoad(o: Pick<ProcessRegionOptions, 'hosts'>, between: B
     const fromMs = performance.now();
     const { child } = await table.splitter.split('music', at);
     await workload.nextWrite();
-    // What a crash keeps waiting is none of the split's.
+    // Do not count a delay that a crash caused against the split.
     if (isCalm) times.push([fromMs, performance.now()]);
     isCalm = await between(region, { i, child });
     await workload.nextWrite();
@@ -68,18 +74,18 @@ async function splitUnderLoad(o: Pick<ProcessRegionOptions, 'hosts'>, between: B
   process.stderr.write(`${all}; in each split a write took at most, in ms: ${tookMs.join(' ')}\n`);
 }
 
-it('loses and repeats nothing while its groups split', { timeout: limitMs }, () =>
+it('neither loses nor repeats a write while its groups split', { timeout: limitMs }, () =>
   splitUnderLoad({}, async (region, { i, child }) => {
     if (i % 4 !== 3) return i % 4 !== 2;
     if (isLong) await replace(region, nodes[i % nodes.length]!, child);
-    // All at once: each has lost what it had not kept.
+    // Kill all nodes at once, so that each loses whatever it had not persisted.
     else for (const node of nodes) region.kill(node, 'SIGKILL');
     return false;
   }),
 );
 
 it.runIf(isLong)(
-  'does so too while replicas move to another node',
+  'neither loses nor repeats a write while groups split and replicas move to another node',
   { timeout: limitMs },
   async () => {
     const zones = { n1: 'z1', n2: 'z2', n3: 'z3', n4: 'z3' };
@@ -88,7 +94,7 @@ it.runIf(isLong)(
       zone,
       role: 'storage' as const,
     }));
-    /** By groups, in the zone that has two nodes. */
+    /** For each group, the node that hosts it in the zone with two nodes. */
     const nodeOf = new Map<number, string>();
     let moves = 0;
     await splitUnderLoad({ hosts }, async ({ dev: { region } }, { child }) => {

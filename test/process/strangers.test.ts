@@ -1,6 +1,6 @@
 /**
- * A node of real processes among peers that send what no peer sends: the link closes, nothing else
- * happens, and the node serves on. Nobody beyond this machine can reach it.
+ * Sends malformed input to a real node. It must close the connection, change nothing, and keep
+ * serving. The node must also be unreachable from other machines.
  */
 import { once } from 'node:events';
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
@@ -53,7 +53,7 @@ const written = (write: (to: ByteWriter) => void): Buffer => {
 
 const retire = { kind: 'retire', replica: 'n1-1', epoch: 1 } as const;
 const other = (): string => (node.id === 'n1' ? 'n2' : 'n1');
-/** The same sequence each time. */
+/** Deterministic pseudo-random bytes. */
 const noise = Buffer.from(Array.from({ length: 5_000 }, (_, i) => (i * i * 31 + (i >> 3)) % 256));
 
 const strange: Readonly<Record<string, () => Buffer>> = {
@@ -64,11 +64,11 @@ const strange: Readonly<Record<string, () => Buffer>> = {
     bytes.writeUInt8(bytes.readUInt8(bytes.length - 1) ^ 1, bytes.length - 1);
     return bytes;
   },
-  'a frame that is no greeting': () => frame(noise.subarray(0, 100)),
-  'a greeting of another region': () => hello({ region: 'elsewhere' }),
-  'a greeting of a node it does not know': () => hello({ from: 'n9' }),
-  'noise after a greeting': () => Buffer.concat([hello({ from: other() }), frame(noise)]),
-  'a change of members from a client': () =>
+  'a frame that is not a handshake': () => frame(noise.subarray(0, 100)),
+  'a handshake from another region': () => hello({ region: 'elsewhere' }),
+  'a handshake from an unknown node': () => hello({ from: 'n9' }),
+  'noise after a handshake': () => Buffer.concat([hello({ from: other() }), frame(noise)]),
+  'a membership change from a client': () =>
     Buffer.concat([
       hello({ role: 'client' }),
       written((to) => writeRequest(to, { id: 1, group: 1, key: '', op: retire })),
@@ -80,7 +80,7 @@ const statusOf = async (): Promise<NodeStatus> =>
 
 describe('a node', () => {
   it.each(Object.entries(strange))(
-    'closes a link that brings %s, and serves on',
+    'closes a connection that sends %s, and keeps serving',
     async (_, bytes) => {
       const socket = await open();
       let answered = 0;
@@ -93,7 +93,7 @@ describe('a node', () => {
     },
   );
 
-  it('changes nothing by a message of an epoch that is over', async () => {
+  it('ignores messages from an earlier epoch', async () => {
     const socket = await open();
     const before = await statusOf();
     const ballot = { epoch: 0, round: 99, replica: `${other()}-1` };
@@ -103,7 +103,7 @@ describe('a node', () => {
       written((to) => {
         writeMessage(to, 1, { type: 'prepare', ballot, commit: 0 });
         writeMessage(to, 1, { type: 'relinquish', ballot });
-        // What comes after it on the link was read after it.
+        // Messages on a link are read in order, so this one is handled after the two above.
         writeMessage(to, 1, { type: 'question', from, number: 7 });
       }),
     );
@@ -116,7 +116,7 @@ describe('a node', () => {
     socket.destroy();
   });
 
-  it('answers others while many links stand half open', async () => {
+  it('keeps serving while many connections stall in the handshake', async () => {
     const sockets = await Promise.all(Array.from({ length: 200 }, open));
     for (const socket of sockets) socket.write(hello({}).subarray(0, 11));
     const client = connect(region.dev.region.nodes, 1);
@@ -127,7 +127,7 @@ describe('a node', () => {
   });
 });
 
-/** Where a process listens, as the system has it: addresses in hexadecimal, as they stand there. */
+/** Returns the addresses that a process listens on, in the hexadecimal notation of /proc. */
 function listeningOf(pid: number): string[] {
   const folder = `/proc/${pid}/fd`;
   const sockets = new Set(
@@ -146,7 +146,7 @@ function listeningOf(pid: number): string[] {
       .split('\n')
       .slice(1)) {
       const [, local = '', , state, , , , , , inode = ''] = line.trim().split(/\s+/);
-      // A TCP socket that listens, or any UDP socket.
+      // A listening TCP socket, or any UDP socket.
       const listens = table.startsWith('udp') || state === '0A';
       if (listens && sockets.has(inode)) found.push(local);
     }
@@ -154,10 +154,10 @@ function listeningOf(pid: number): string[] {
   return found;
 }
 
-describe.skipIf(process.platform !== 'linux')('a region (on Linux alone: /proc tells)', () => {
-  it('listens on the loopback and nowhere else', () => {
+describe.skipIf(process.platform !== 'linux')('a region (Linux only, because the test reads /proc)', () => {
+  it('listens only on the loopback interface', () => {
     const all = processes().map((pid) => listeningOf(pid!));
-    // Every node at two ports, the control plane at one.
+    // Each node listens on two ports, and the control plane on one.
     expect(all.map((addresses) => addresses.length)).toEqual([2, 2, 2, 2, 1]);
     expect(all.flat().filter((address) => !address.startsWith('0100007F:'))).toEqual([]);
   });

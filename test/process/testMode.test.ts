@@ -33,7 +33,7 @@ it.each([
   expect(ended.status).toBe(2);
 });
 
-it('runs the setup in the manual, and then lets the process end', () => {
+it('runs the setup from the manual, and then lets the process exit', () => {
   const page = readFileSync(join(repository, 'docs/triad/testing.md'), 'utf8');
   const input = `${/```js\n(.*?)```/s.exec(page)![1]}
     const teardown = await setup();

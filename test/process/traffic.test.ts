@@ -1,4 +1,4 @@
-/** A table under load behind an endpoint that throttles, all on real processes. */
+/** Puts a table under load through an endpoint that throttles, all on real processes. */
 import { once } from 'node:events';
 import { setInterval } from 'node:timers/promises';
 import { execa } from 'execa';
@@ -41,7 +41,7 @@ afterAll(async () => {
   await region.close();
 });
 
-/** The units of writes that all nodes have counted, by their metrics. */
+/** Returns the total write units reported in the nodes' metrics. */
 async function consumed(): Promise<number> {
   const pages = region.dev.region.nodes.map(async ({ http: { host, port } }) =>
     (await fetch(`http://${host}:${port}/metrics`)).text(),
@@ -51,14 +51,14 @@ async function consumed(): Promise<number> {
   return [...all].reduce((sum, [, units]) => sum + Number(units), 0);
 }
 
-it('counts in the metrics of its nodes what writes consume', patiently, async () => {
+it("reports consumed write capacity in the nodes' metrics", patiently, async () => {
   const before = await consumed();
   for (let k = 0; k < 10; k += 1) await put(k, 2_500);
   expect((await consumed()) - before).toBe(10 * 3);
 });
 
 it(
-  'splits a partition that serves much, and shows it in `triad top` and `triad status`',
+  'splits a hot partition, and shows its traffic in `triad top` and `triad status`',
   patiently,
   async () => {
     const seen = new Set<number>();
@@ -77,7 +77,10 @@ it(
   },
 );
 
-/** Until it runs again, and the groups of the table are whole: only then may the next one go. */
+/**
+ * Kills a node and waits until it is back and the groups have healed. Only then may the next node
+ * be killed.
+ */
 async function killedAndBack(node: string): Promise<void> {
   const ended = once(region.dev.process(node)!, 'exit');
   region.kill(node, 'SIGKILL');
@@ -87,9 +90,9 @@ async function killedAndBack(node: string): Promise<void> {
     await vi.waitFor(() => fetchPage(http, '/ready'), { timeout: 60_000 });
 }
 
-// One of them has the table's bucket.
+// One of these nodes holds the table's token bucket.
 it.each(['n1', 'n2', 'n3'])(
-  'fails no request while %s is killed and starts again',
+  'fails no request while %s is killed and restarted',
   patiently,
   async (node) => {
     const answers: object[] = [];
@@ -100,7 +103,7 @@ it.each(['n1', 'n2', 'n3'])(
         answers.push(await put(k, bytes));
       }
     });
-    // Some are under way at the very moment.
+    // Ensures that some requests are in flight at the moment of the kill.
     const burst = Array.from({ length: 20 }, async (_, k) => answers.push(await put(k, 2_000)));
     try {
       await Promise.race(burst);

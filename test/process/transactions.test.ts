@@ -1,6 +1,6 @@
 /**
- * A bank on real processes, whose coordinators are killed in the middle of its transactions, and now and then
- * a storage node. With BISIM_LONG=1 there are 200 runs.
+ * Runs a bank workload on real processes, and kills coordinators in the middle of transactions, and
+ * sometimes a storage node too. With BISIM_LONG=1 there are 200 runs.
  *
  * The long tier (BISIM_LONG=1) takes 20 minutes.
  */
@@ -28,7 +28,7 @@ const patiently = { timeout: 60_000 };
 
 let region: ProcessRegion;
 const coordinators: EndpointProcess[] = [];
-/** Of each run, how many transactions the coordinator that was left has ended for the other. */
+/** For each run, the number of transactions that the surviving coordinator recovered. */
 const recoveries: number[] = [];
 
 async function startCoordinator(): Promise<void> {
@@ -48,7 +48,7 @@ async function askAt(
     : { json, error: String(json['__type']).replace(/^.*#|Exception$/g, '') };
 }
 
-/** What the ledger has not ended yet. */
+/** Returns the transactions that are still unfinished in the ledger. */
 function running(): Promise<readonly Listed[]> {
   const items = new ItemClient(region.client, 1);
   const groups = new TableGroups(items, { onDemand: 1, wake: () => undefined });
@@ -71,7 +71,7 @@ afterAll(async () => {
   await region.close();
 });
 
-it.each(runs)('keeps its money, its order and no lock, with seed %i', async (seed) => {
+it.each(runs)('conserves money, stays serializable and leaves no lock, with seed %i', async (seed) => {
   await startCoordinator();
   const random = new SeededRandom(seed);
   const wrong: string[] = [];
@@ -95,7 +95,8 @@ it.each(runs)('keeps its money, its order and no lock, with seed %i', async (see
   };
   await Promise.all(Array.from({ length: 8 }, client));
   await expect.poll(running, patiently).toEqual([]);
-  // Once only: who meets a lock has it looked at, and that would free one that was left.
+  // Audit only once. A request that hits a lock triggers its recovery, so a retry would hide a
+  // leaked lock.
   expect(await bank.audit()).toBe(true);
   expect(await bank.undone()).toBeUndefined();
   expect([wrong, bank.judge()]).toEqual([[], undefined]);
@@ -103,7 +104,7 @@ it.each(runs)('keeps its money, its order and no lock, with seed %i', async (see
 });
 
 // A single kill may well fall between two transactions.
-it.runIf(isLong)('has killed coordinators whose transactions were running', () => {
+it.runIf(isLong)('has killed some coordinators in the middle of a transaction', () => {
   const hits = recoveries.filter((count) => count > 0).length;
   console.log(`${hits} of ${recoveries.length} kills left transactions to recover`);
   expect(hits).toBeGreaterThan(0);

@@ -1,7 +1,7 @@
 /**
- * What docs/triad shows is true: its configs are taken, and its client runs against a region of
- * nodes that the first of them describes, here on this machine and in memory. What is too large for
- * that region is refused, and harms nobody.
+ * Checks the examples in docs/triad. The configs must parse, and the example client must run
+ * against the example region, which is started locally and in memory. That region must also reject
+ * oversized requests and keep serving.
  */
 import { execFile } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -59,7 +59,7 @@ afterAll(async () => {
 });
 
 describe('docs/triad', () => {
-  it('shows configs that are taken', () => {
+  it('shows valid configs', () => {
     const [archive, ...more] = blocks('json').map((text): unknown => JSON.parse(text));
     expect(more).toEqual([]);
     expect(regionSchema.parse(exampleRegion).groups).toHaveLength(2);
@@ -67,10 +67,10 @@ describe('docs/triad', () => {
   });
 
   it('shows a client that runs', { timeout: limitMs }, async () => {
-    // Others show a line of it.
+    // The other blocks are fragments.
     const [example, ...more] = blocks('js').filter((text) => text.includes('import '));
     expect(more).toEqual([]);
-    // As in a project that has the package: its exports say what the name stands for.
+    // Link the package as a dependency, so that the import resolves through its exports.
     mkdirSync(join(folder, 'node_modules'));
     symlinkSync(repository, join(folder, 'node_modules/bisim'), 'dir');
     writeFileSync(join(folder, 'region.json'), JSON.stringify(region));
@@ -83,7 +83,7 @@ describe('docs/triad', () => {
 });
 
 describe('a region', () => {
-  it('takes no key or value that is too large, and serves on', { timeout: limitMs }, async () => {
+  it('rejects an oversized key or value, and keeps serving', { timeout: limitMs }, async () => {
     const client = connect(region.nodes, region.groups.length, { region: region.region });
     const value = 'v'.repeat(valueBytesMax);
     await client.put('k'.repeat(keyBytesMax), value);
@@ -92,7 +92,7 @@ describe('a region', () => {
     await expect(client.putIf('k', null, 'é'.repeat(valueBytesMax / 2 + 1))).rejects.toThrow(
       'an expected value of more',
     );
-    // Who does not ask first loses the link, and no node ends.
+    // A client that skips the size check loses its connection, and no node crashes.
     const { id, address } = region.nodes[0]!;
     const link = new NodeLink({
       ...{ id, address, region: region.region },
@@ -105,15 +105,16 @@ describe('a region', () => {
     client.close();
   });
 
-  it('takes more in one turn than a frame holds', { timeout: 2 * limitMs }, async () => {
-    // Nodes and client share one thread here: on a busy machine they need more than the usual time.
+  it('handles more data in one event loop turn than fits in a frame', { timeout: 2 * limitMs }, async () => {
+    // The nodes and the client share one thread, so allow extra time on a busy machine.
     const options = { region: region.region, timeoutMs: limitMs };
     const client = connect(region.nodes, region.groups.length, options);
     const value = 'v'.repeat(valueBytesMax - 1);
     await client.put('k', value);
     const reads = await Promise.all(Array.from({ length: 18 }, () => client.get('k')));
     expect(reads.every((read) => read === value)).toBe(true);
-    // On a busy machine one is asked for twice, and then nobody says what the first came to.
+    // On a busy machine a write may be retried, and then the outcome of its first attempt is
+    // unknown.
     const writes = Array.from({ length: 18 }, (_, i) =>
       client.putIf(`${i}`, value, 'none').catch((error: unknown) => {
         if (error instanceof OutcomeUnknown) return false;

@@ -1,7 +1,7 @@
 /**
- * Logs that are truncated under load, while leaders are killed and disks are wiped: nothing that was
- * acknowledged is lost, new members come by what no log holds any more, and logs stay small. Some
- * megabytes are written here, many more with BISIM_LONG=1.
+ * Truncates logs under load, while leaders are killed and disks are wiped. No acknowledged write
+ * may be lost, new members must obtain the data that no log holds any more, and logs must stay
+ * small. The test writes tens of megabytes, and many more with BISIM_LONG=1.
  */
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -17,10 +17,12 @@ import { startWorkload } from './workload.ts';
 
 const rounds = process.env['BISIM_LONG'] === '1' ? 20 : 1;
 const limitMs = 900_000;
-/** More than the segments that a log may keep. */
+/** More than the segments that a log may retain. */
 const filledMax = 40 << 20;
 const nodes = ['n1', 'n2', 'n3'];
-/** The one that is written to, one that is full, and as many again while they are carried on. */
+/**
+ * Four segments: the active one, a full one, and two more while live entries are copied forward.
+ */
 const logBytesMax = 4 * (16 << 20);
 const settledMs = 60_000;
 const look = { throwIfNoEntry: false } as const;
@@ -36,7 +38,7 @@ function logBytesOf(node: string): number {
   return (
     readdirSync(folder)
       .filter((name) => name.endsWith('.wal'))
-      // One that was listed may be dropped before it is looked at.
+      // A segment may be deleted between the listing and the stat.
       .reduce((sum, name) => sum + (statSync(join(folder, name), look)?.size ?? 0), 0)
   );
 }
@@ -48,7 +50,7 @@ async function replicasHere(): Promise<GroupStatus[]> {
   return (pages as (NodeStatus | undefined)[]).flatMap((page) => page?.groups ?? []);
 }
 
-/** Waits until all logs were truncated and have become small, on disks and in memory. */
+/** Waits until all logs have been truncated and are small, both on disk and in memory. */
 async function logsAreSmall(): Promise<void> {
   const endAt = performance.now() + settledMs;
   for (;;) {
@@ -60,13 +62,13 @@ async function logsAreSmall(): Promise<void> {
     if (small && truncated && onDisk.every((bytes) => bytes <= logBytesMax)) return;
     const from = replicas.map(({ base }) => base).join(', ');
     const found = `slots in memory ${held.join(', ')}, after ${from}; bytes on disk ${onDisk.join(', ')}`;
-    if (performance.now() > endAt) throw new Error(`logs stay large: ${found}`);
+    if (performance.now() > endAt) throw new Error(`the logs are still large: ${found}`);
     await setTimeout(pollMs);
   }
 }
 
 describe('a region whose logs are truncated', () => {
-  it('keeps all that was acknowledged', { timeout: limitMs }, async () => {
+  it('loses no acknowledged write', { timeout: limitMs }, async () => {
     const workload = startWorkload({ client: region.client, name: 'cut', clients: 2 });
     const filling = new Filling(region.client);
     for (let round = 0; round < rounds; round += 1) {

@@ -1,4 +1,4 @@
-/** `triad validate`, as somebody has it who has the package alone: on what a region of processes wrote. */
+/** Runs `triad validate` as a user of the package would, on the recordings of a real region. */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -13,10 +13,10 @@ const main = join(import.meta.dirname, '../../dist/src/main.js');
 const folder = mkdtempSync(join(tmpdir(), 'triad-validate-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-function validate(name: string): { exit: number | null; said: string } {
+function validate(name: string): { exit: number | null; output: string } {
   const args = [main, 'validate', join(folder, name)];
   const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });
-  return { exit: status, said: stdout + stderr };
+  return { exit: status, output: stdout + stderr };
 }
 
 it.skipIf(!hasJava)('accepts what triad dev --record wrote', { timeout: 300_000 }, async () => {
@@ -24,16 +24,16 @@ it.skipIf(!hasJava)('accepts what triad dev --record wrote', { timeout: 300_000 
   const region = await processRegion({ groups: 1, record });
   await region.client.put('k', 'v');
   await region.close();
-  const { exit, said } = validate('run');
-  expect(exit, said).toBe(0);
-  expect(said).toMatch(/^accepted .*group-1\.ndjson: \d+ events$/m);
-  expect(said).toMatch(/^Not checked:\n {2}- range reads/m);
+  const { exit, output } = validate('run');
+  expect(exit, output).toBe(0);
+  expect(output).toMatch(/^accepted .*group-1\.ndjson: \d+ events$/m);
+  expect(output).toMatch(/^Not checked:\n {2}- range reads/m);
 });
 
-it('says of a folder without recordings what to name', () => {
+it('explains which folder to pass if it finds no recordings', () => {
   mkdirSync(join(folder, 'empty'));
-  const { exit, said } = validate('empty');
-  expect([exit, said]).toEqual([2, expect.stringMatching(/no recordings\. Pass the folder/)]);
+  const { exit, output } = validate('empty');
+  expect([exit, output]).toEqual([2, expect.stringMatching(/no recordings\. Pass the folder/)]);
 });
 
 describe.skipIf(!hasJava)(
@@ -94,7 +94,7 @@ describe.skipIf(!hasJava)(
       );
     });
 
-    it('reports a stale read in an old recording, beside a group that cannot be translated', () => {
+    it('reports a stale read in an old recording, even if another group cannot be translated', () => {
       const stale = (line: string): string =>
         line.includes('"StrongRead"') ? line.replace('after-put-a', 'during-put-a') : line;
       const edit = (lines: string[]): string[] => lines.map(stale).map(withUnknownAction);

@@ -1,6 +1,7 @@
 /**
- * What real processes did is held to the spec: faults included, it is a behaviour of
- * RecordedGroup.tla, and what clients saw is linearizable. A node with a planted bug fails both.
+ * Checks the recordings of real processes against the spec. A run with faults must be a behaviour
+ * of RecordedGroup.tla, and its client history must be linearizable. A node with a seeded bug must
+ * fail both checks.
  *
  * The long tier (BISIM_LONG=1) validates ten runs with kills (9 minutes).
  */
@@ -22,7 +23,7 @@ const long = process.env['BISIM_LONG'] === '1';
 const limitMs = 1_800_000;
 const keys = ['a', 'b', 'c'];
 
-/** Logs are cut; a leader is killed under load, and the next one stopped beyond its lease. */
+/** Truncates the logs, kills a leader under load, and suspends the next one beyond its lease. */
 async function faults(recorded: RecordedRegion, rounds: number): Promise<void> {
   const { region, calls } = recorded;
   const { client } = region;
@@ -40,12 +41,13 @@ async function faults(recorded: RecordedRegion, rounds: number): Promise<void> {
   }
 }
 
-/** A leader may change before it is cut off. */
+/** The scenario is retried, because the leader may change before it is partitioned. */
 const askedMax = 5;
 
 /**
- * A leader that is cut off takes a write; another one writes; the first one is asked. False: it
- * neither acknowledged the write nor answered, and so showed nothing.
+ * Partitions the leader and sends it a write, writes through the other nodes, and then reads from
+ * the old leader. Returns false if that leader neither acknowledged the write nor answered the
+ * read, so that the attempt proved nothing.
  */
 async function askedOnce({ region, calls }: RecordedRegion, cuts: Cuts): Promise<boolean> {
   await calls.put(region.client, 'k');
@@ -93,9 +95,9 @@ async function askedBehindACut(plant: Plant): Promise<Checked> {
   }
 }
 
-describe.skipIf(!hasJava)('what a region of processes recorded', () => {
+describe.skipIf(!hasJava)('the recording of a region of processes', () => {
   it(
-    'is a behaviour of the spec, and what clients saw linearizable, though leaders were killed and stopped',
+    'is a behaviour of the spec, with a linearizable history, although leaders were killed and suspended',
     { timeout: limitMs },
     async () => {
       for (let run = 0; run < (long ? 10 : 1); run += 1) {
@@ -124,20 +126,20 @@ describe.skipIf(!hasJava)('what a region of processes recorded', () => {
     },
   );
 
-  it('shows a leader that takes its own log for a quorum', { timeout: limitMs }, async () => {
+  it('exposes a leader that counts its own log as a quorum', { timeout: limitMs }, async () => {
     const { history, trace } = await askedBehindACut({
       file: 'protocol/replication/operators.js',
       find: 'isQuorum(holders(state, n), members.length)',
       replace: 'holders(state, n) > 0',
     });
     expect(history.verdict).toBe('violation');
-    // Which write is lost, and what is read instead, depends on who led when the cut was made.
+    // Which write is lost, and what is read instead, depends on which node led at the partition.
     const answered = history.operationsInvolved!.filter(({ status }) => status === 'ok');
     expect(new Set(answered.map(({ op }) => op))).toEqual(new Set(['put', 'get']));
     expect(trace.groups[0]?.rejection?.event?.actions).toEqual(['Commit']);
   });
 
-  it('shows a leader that reads without its lease', { timeout: limitMs }, async () => {
+  it('exposes a leader that reads without its lease', { timeout: limitMs }, async () => {
     const { history, trace } = await askedBehindACut({
       file: 'protocol/replication/operators.js',
       find: 'return isQuorum(holding, state.group.members.length);',

@@ -1,6 +1,6 @@
 /**
- * What real processes did while the members changed is checked against the spec, faults included, and
- * what clients saw is linearizable. A node with a planted bug fails both.
+ * Checks the recordings of real processes against the spec during membership changes and faults,
+ * and checks that the client history is linearizable. A node with a seeded bug must be detected.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -26,8 +26,9 @@ const limitMs = 1_800_000;
 const keys = ['a', 'b', 'c'];
 
 /**
- * Logs are cut. Its leader is dead for long: a log replica takes its place, and a storage replica that place when
- * the node is back, with what it had or with nothing. Then the leader of that epoch is killed.
+ * Truncates the logs and stops the leader until a log replica replaces it. When the node returns,
+ * with or without its data, a storage replica replaces the log replica. The leader of that epoch is
+ * then killed.
  */
 async function changes(recorded: RecordedRegion, round: number): Promise<void> {
   const { region, calls } = recorded;
@@ -46,12 +47,12 @@ async function changes(recorded: RecordedRegion, round: number): Promise<void> {
   const load = calls.burst(client, keys, 1);
   region.kill(await region.leaderOf(1), 'SIGKILL');
   await load;
-  // One that is asked to end hands over.
+  // On SIGTERM, a leader hands over its leadership.
   region.kill(await region.leaderOf(1), 'SIGTERM');
   await calls.burst(client, keys, 1);
 }
 
-/** Asks a node for a change, as the control plane does. */
+/** Sends a membership request to a node, as the control plane does. */
 async function askedOf({ id, address }: NodeEntry, region: string, op: Change): Promise<string> {
   const wire = { wire: realWire, clock: realClock, role: 'control' } as const;
   const link = new NodeLink({ id, address, region, ...wire });
@@ -61,18 +62,20 @@ async function askedOf({ id, address }: NodeEntry, region: string, op: Change): 
   return answer.value ?? '';
 }
 
-/** The node that leads, by its answer to a strong read: one that was seen to may do so no more. */
+/** Finds the leader and connects to it alone. A strong read confirms that it still leads. */
 async function leading({ region, calls }: RecordedRegion) {
   for (;;) {
-    const leads = await region.leaderOf(1);
-    const node = region.dev.region.nodes.filter(({ id }) => id === leads);
-    const asking = connect(node, 1, { timeoutMs: 3_000 });
-    if ((await calls.get(asking, 'k')) !== undefined) return { leads, asking };
-    asking.close();
+    const leader = await region.leaderOf(1);
+    const node = region.dev.region.nodes.filter(({ id }) => id === leader);
+    const leaderClient = connect(node, 1, { timeoutMs: 3_000 });
+    if ((await calls.get(leaderClient, 'k')) !== undefined) return { leader, leaderClient };
+    leaderClient.close();
   }
 }
 
-/** A leader that is cut off is told of other members; those that it has left elect another. */
+/**
+ * Asks a partitioned leader to change the membership, while the other members elect a new leader.
+ */
 async function changedBehindACut(plant: Plant): Promise<Checked> {
   const bug = planted(plant);
   const folder = mkdtempSync(join(tmpdir(), 'triad-validated-'));
@@ -84,29 +87,29 @@ async function changedBehindACut(plant: Plant): Promise<Checked> {
   try {
     region.kill('control', 'SIGSTOP');
     await calls.put(region.client, 'k');
-    const { leads, asking } = await leading(recorded);
+    const { leader, leaderClient } = await leading(recorded);
     const { groups, nodes, region: name } = region.dev.region;
     const members = groups[0]!.members;
-    const own = members.filter(({ node }) => node === leads);
-    const left = members.filter(({ node }) => node !== leads);
+    const own = members.filter(({ node }) => node === leader);
+    const left = members.filter(({ node }) => node !== leader);
     const nodeOf = (id: string): NodeEntry => nodes.find((node) => node.id === id)!;
     const asked = connect(
       left.map(({ node }) => nodeOf(node)),
       1,
       { timeoutMs: 20_000 },
     );
-    const built = await askedOf(nodeOf('l1'), name, { kind: 'build', source: leads });
+    const built = await askedOf(nodeOf('l1'), name, { kind: 'build', source: leader });
     for (const { node } of left) {
-      cuts.cut(node, leads);
-      cuts.cut(leads, node);
+      cuts.cut(node, leader);
+      cuts.cut(leader, node);
     }
     const storage = [...own, left[0]!].map(({ replica }) => replica);
     const change = { epoch: 1, members: [...storage, built], storage };
-    await askedOf(nodeOf(leads), name, { kind: 'reconfigure', ...change });
-    await calls.put(asking, 'k');
+    await askedOf(nodeOf(leader), name, { kind: 'reconfigure', ...change });
+    await calls.put(leaderClient, 'k');
     await calls.put(asked, 'k');
-    await calls.get(asking, 'k');
-    asking.close();
+    await calls.get(leaderClient, 'k');
+    leaderClient.close();
     asked.close();
     return await recorded.check();
   } finally {
@@ -117,7 +120,9 @@ async function changedBehindACut(plant: Plant): Promise<Checked> {
   }
 }
 
-/** One member is stopped, and so keeps nothing of what the others write and drop. */
+/**
+ * Suspends one member, so that it persists none of the entries that the others write and truncate.
+ */
 async function droppedWithoutOne(plant: Plant): Promise<Checked> {
   const bug = planted(plant);
   const { program } = bug;
@@ -126,8 +131,8 @@ async function droppedWithoutOne(plant: Plant): Promise<Checked> {
   try {
     region.kill('control', 'SIGSTOP');
     await calls.put(region.client, 'k');
-    const leads = await region.leaderOf(1);
-    const stopped = region.dev.region.groups[0]!.members.find(({ node }) => node !== leads)!.node;
+    const leader = await region.leaderOf(1);
+    const stopped = region.dev.region.groups[0]!.members.find(({ node }) => node !== leader)!.node;
     region.kill(stopped, 'SIGSTOP');
     await logsAreCut(recorded, 2);
     region.kill(stopped, 'SIGCONT');
@@ -138,9 +143,9 @@ async function droppedWithoutOne(plant: Plant): Promise<Checked> {
   }
 }
 
-describe.skipIf(!hasJava)('what a region recorded while its members changed', () => {
+describe.skipIf(!hasJava)('the recording of a region whose members change', () => {
   it(
-    'is a behaviour of the spec, and what clients saw linearizable, though nodes died',
+    'is a behaviour of the spec, with a linearizable history, although nodes died',
     { timeout: limitMs },
     async () => {
       for (let run = 0; run < (long ? 10 : 1); run += 1) {
@@ -163,7 +168,7 @@ describe.skipIf(!hasJava)('what a region recorded while its members changed', ()
   );
 
   it(
-    'shows a leader that enters the next epoch before the change is chosen',
+    'exposes a leader that enters the next epoch before the change is chosen',
     { timeout: limitMs },
     async () => {
       const { history, trace } = await changedBehindACut({
@@ -181,7 +186,7 @@ describe.skipIf(!hasJava)('what a region recorded while its members changed', ()
     },
   );
 
-  it('shows a leader that has logs cut to what a quorum kept', { timeout: limitMs }, async () => {
+  it('exposes a leader that truncates entries that only a quorum has persisted', { timeout: limitMs }, async () => {
     const { trace } = await droppedWithoutOne({
       file: 'services/replica/truncationFloor.js',
       find: 'for (const member of peersOf(state)) {',

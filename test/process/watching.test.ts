@@ -1,4 +1,4 @@
-/** Canaries and the operators' page from the command line, on a region that has keys. */
+/** Starts canaries and the operator page from the command line, on a region with keys. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -18,7 +18,7 @@ const triad = (...args: string[]) => execa(process.execPath, [main, ...args], { 
 const running: ReturnType<typeof triad>[] = [];
 let ports: readonly number[];
 
-/** Gives what it prints once it runs. */
+/** Starts a command, and returns its output once it is running. */
 async function start(...args: string[]): Promise<string> {
   const child = triad(...args);
   running.push(child);
@@ -44,7 +44,7 @@ afterAll(async () => {
   expect(codes).toEqual(running.map(() => 0));
 });
 
-it('shows what canaries see, and their table', async () => {
+it("shows the canaries' results and their table", async () => {
   const dev = await start(
     'dev',
     '--in-process',

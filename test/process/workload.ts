@@ -1,6 +1,6 @@
 /**
- * Clients that write, read and compare-and-set a few keys, and the history of
- * what they saw. Values are never written twice, so that a lost write shows.
+ * Clients that write, read and compare-and-set a few keys, and record a history. Every written
+ * value is unique, so that a lost write is detected.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -13,9 +13,9 @@ import { isLong } from '../tier.ts';
 
 export interface Workload {
   readonly history: readonly Operation[];
-  /** Ends it, reads every key once more, and tells whether all of it is linearizable. */
+  /** Stops the clients, reads every key once more, and checks the history for linearizability. */
   end(): Promise<HistoryResult>;
-  /** The next write of any client that is acknowledged after now. */
+  /** Resolves when the next write of any client is acknowledged. */
   nextWrite(): Promise<void>;
 }
 
@@ -25,7 +25,7 @@ const microseconds = (): number => Math.round(performance.now() * 1000);
 
 export interface WorkloadOptions {
   readonly client: Pick<Client, 'get' | 'eventualGet' | 'put' | 'putIf'>;
-  /** Before every key and value: what another workload left would be no value of this one. */
+  /** A prefix for every key and value, so that workloads do not see each other's data. */
   readonly name: string;
   readonly clients?: number;
   /** A client's pause between operations. By default only the long tier saturates the machine. */
@@ -39,7 +39,8 @@ export function startWorkload(o: WorkloadOptions): Workload {
   const keys = Array.from({ length: keysOfOne }, (_, i) => `${prefix}-${i}`);
   const history: Operation[] = [];
   let ended = false;
-  // A test that fails leaves it running: with its client closed it would never let anything else run.
+  // A failed test leaves the workload running. With its client closed, it would spin and starve the
+  // event loop.
   onTestFinished(() => void (ended = true));
   let count = 0;
   let waiting: (() => void)[] = [];

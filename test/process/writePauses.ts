@@ -1,7 +1,9 @@
-/** How long the writes of a history were kept waiting. */
+/** Measures how long the writes in a history had to wait. */
 import type { Operation } from '../../conformance/history.ts';
 
-/** One that failed, or whose outcome is unknown, waits until a later write of its key is acknowledged. */
+/**
+ * A write that failed or has an unknown outcome ends when a later write of its key is acknowledged.
+ */
 function endUs(write: Operation, writes: readonly Operation[]): number {
   if (write.status === 'ok') return write.return!;
   return writes
@@ -11,7 +13,7 @@ function endUs(write: Operation, writes: readonly Operation[]): number {
     .reduce((first, later) => Math.min(first, later.return!), Infinity);
 }
 
-/** The longest that a write took which was under way in a time. */
+/** Returns the duration of the longest write that overlaps the interval. */
 export function longestWriteMs(
   history: readonly Operation[],
   [fromMs, untilMs]: readonly [number, number],

@@ -28,7 +28,7 @@ interface Fault {
   readonly part?: 'changed';
 }
 
-/** A value that a transaction wrote becomes the one that it overwrote. */
+/** Replaces a value that a transaction wrote with the one that it overwrote. */
 const stale = { find: /-txn-/g, replace: '-put-' };
 
 const tableFaults: Readonly<Record<string, Fault>> = {
