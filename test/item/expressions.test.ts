@@ -1,4 +1,4 @@
-/** Conditions and updates against a small plain model of what they mean. */
+/** Checks condition and update expressions against a simple reference model. */
 import { fc, it } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
 import { changeText, orderOf, outcomeOf } from '../../src/item/change.ts';
@@ -10,7 +10,7 @@ import type { Attributes } from '../../src/item/value.ts';
 
 const noNames = new Map<string, string>();
 
-/** An item of whole numbers, and what a plain object says of it. */
+/** An item whose attributes are integers, as a plain object. */
 const plain = fc.dictionary(fc.constantFrom('a', 'b', 'c'), fc.integer({ min: 0, max: 3 }));
 const itemOf = (numbers: Readonly<Record<string, number>>): Attributes =>
   attributesOf(
@@ -59,7 +59,7 @@ const four = attributesOf({
   ':n3': { N: '3' },
 });
 
-it.prop([condition, plain])('a condition holds where its plain meaning does', (said, numbers) => {
+it.prop([condition, plain])('a condition evaluates as the reference model does', (said, numbers) => {
   const read = new Expressions(noNames, four).condition('ConditionExpression', said.text);
   expect(holds(read, { item: itemOf(numbers), values: four })).toBe(said.means(numbers));
 });
@@ -69,7 +69,7 @@ describe('an update', () => {
     fc.tuple(names, fc.constantFrom('set', 'plus', 'add', 'remove'), fc.nat(3)),
     { selector: ([name]) => name, minLength: 1 },
   );
-  it.prop([clauses, plain])('changes an item as a plain model does', (all, numbers) => {
+  it.prop([clauses, plain])('changes an item as the reference model does', (all, numbers) => {
     const model: Record<string, number> = { ...numbers };
     const [set, add, remove]: [string[], string[], string[]] = [[], [], []];
     for (const [name, kind, n] of all) {
@@ -117,7 +117,7 @@ describe('an update', () => {
     expect(attributesJson(item)).toEqual(before);
   });
 
-  it('lets stand what an earlier leader has done by a path that leads nowhere', () => {
+  it('tolerates a missing path if an earlier leader has already applied the update', () => {
     const update = new Expressions(noNames, values).update('DELETE nowhere.s :s');
     const [change, item] = [
       { kind: 'update', key: new Map(), update, values } as const,
@@ -128,7 +128,7 @@ describe('an update', () => {
   });
 });
 
-describe('what is no expression', () => {
+describe('an invalid expression', () => {
   const deep = (depth: number): string => `${'NOT ('.repeat(depth)}a = :n1${')'.repeat(depth)}`;
   it.each([
     ['a = ', 'Syntax error; token: "<EOF>", near: "="'],
@@ -151,12 +151,12 @@ describe('what is no expression', () => {
     expect(read).toThrow(why);
   });
 
-  it('at the greatest depth it is one', () => {
+  it('is accepted if it is nested just within the limit', () => {
     const read = new Expressions(noNames, four).condition('FilterExpression', deep(298));
     expect(holds(read, { item: itemOf({ a: 1 }), values: four })).toBe(true);
   });
 });
 
-it.each(['{"put":5}', '{"put":{}}', '{"values":1}', 'null'])('%s is no change', (text) => {
+it.each(['{"put":5}', '{"put":{}}', '{"values":1}', 'null'])('rejects %s as an encoded change', (text) => {
   expect(() => orderOf(text, '')).toThrow();
 });

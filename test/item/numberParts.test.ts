@@ -5,7 +5,7 @@ import { numberOf, partsOf } from '../../src/item/number.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
 
-it(`writes numbers and takes them apart as big.js does (seed ${seed})`, () => {
+it(`formats and decomposes numbers as big.js does (seed ${seed})`, () => {
   const mantissa = fc.stringMatching(/^-?[1-9]\.\d{1,37}$/, { size: 'max' });
   const same = fc.property(mantissa, fc.integer({ min: -130, max: 125 }), (digits, exponent) => {
     const big = new Big(`${digits}e${exponent}`);

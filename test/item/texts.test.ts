@@ -1,4 +1,4 @@
-/** Items and keys as text: what is written is read back, and stands in its order. */
+/** Tests the text encoding of items and keys: values round-trip, and keys keep their order. */
 import { Buffer } from 'node:buffer';
 import { fc, it } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
@@ -19,7 +19,7 @@ describe('an item', () => {
     expect(equalAttributes(readStored(storedText(item)), item)).toBe(true);
   });
 
-  it('is stored with as many elements of a set as it can have', () => {
+  it('round-trips with a set of 130,000 elements', () => {
     const value = Array.from({ length: 130_000 }, (_, i) =>
       String.fromCodePoint(0x4e00 + (i % 20_000), 48 + Math.floor(i / 20_000)),
     );
@@ -27,7 +27,7 @@ describe('an item', () => {
     expect(equalAttributes(readStored(storedText(item)), item)).toBe(true);
   });
 
-  it.prop([items])('goes through JSON, whatever its names are', (item) => {
+  it.prop([items])('round-trips through JSON with any attribute names', (item) => {
     const json = JSON.parse(JSON.stringify(attributesJson(item))) as unknown;
     expect(equalAttributes(attributesOf(json), item)).toBe(true);
   });
@@ -42,7 +42,7 @@ describe('an item', () => {
     { type: 'L', value: [] },
     { type: 'M', value: new Map() },
   ];
-  it.each(smallest)('of the greatest size fits into the store, made of %j', (value) => {
+  it.each(smallest)('of the maximum size fits in the store when made of %j', (value) => {
     const each = attributesBytes(new Map([['', { type: 'L', value: [value] }]])) - 3;
     const list = Array.from({ length: Math.floor((itemBytesMax - 4) / each) }, () => value);
     const item = new Map<string, Value>([['l', { type: 'L', value: list }]]);
@@ -51,7 +51,7 @@ describe('an item', () => {
   });
 });
 
-describe('what is stored already', () => {
+describe('the stored format', () => {
   const json = {
     ...{ s: { S: 'ä' }, e: { S: '' }, n: { N: '-12.5' }, z: { N: '0' }, b: { B: 'AP8=' } },
     ...{ t: { BOOL: true }, f: { BOOL: false }, null: { NULL: true }, ss: { SS: ['x', ''] } },
@@ -61,7 +61,7 @@ describe('what is stored already', () => {
     'd:1:ss1:ä1:ee1:nn-125e5l;1:zn;1:bb2:\u0000\u00ff1:tt1:ff4:nullz2:ssS2:1:x0:' +
     '2:nsN2:1e5k;1e5n;2:bsB1:1:\u00001:ll1:s1:x1:mm0:';
 
-  it('is read for ever, and written in the same way', () => {
+  it('decodes and encodes a fixed example unchanged', () => {
     expect(attributesJson(readStored(text))).toEqual(json);
     expect(storedText(attributesOf(json))).toBe(text);
   });
@@ -72,7 +72,7 @@ describe('what is stored already', () => {
     ['N', '12.5', '2501125'],
     ['N', '-12.5', '0498874~'],
     ['B', '\u0000\u00ff', '-Ew'],
-  ])('%s %j is found under its key', (type, value, key) => {
+  ])('encodes the key %s %j as before', (type, value, key) => {
     expect(keyText({ type, value })).toBe(key);
   });
 });
@@ -82,19 +82,19 @@ describe('a key', () => {
     fc
       .constantFrom('S' as const, 'N' as const, 'B' as const)
       .chain((type) => fc.tuple(keysOf(type), keysOf(type))),
-  ])('stands as text where it stands as a value', ([a, b]) => {
+  ])('sorts in the same order as text and as a value', ([a, b]) => {
     const stored = Buffer.compare(Buffer.from(keyText(a)), Buffer.from(keyText(b)));
     expect(stored).toBe(Math.sign(compareValues(a, b)!));
   });
 });
 
-it.prop([bytes])('bytes go through base64 as others write it', (all) => {
+it.prop([bytes])('base64 encoding and decoding agree with Node', (all) => {
   const text = Buffer.from(all, 'latin1').toString('base64');
   expect(toBase64(all)).toBe(text);
   expect(fromBase64(text)).toBe(all);
 });
 
-it.prop([texts])('a text counts the bytes of its UTF-8', (text) => {
+it.prop([texts])('the size of a string is its UTF-8 length', (text) => {
   expect(textBytes(text)).toBe(Buffer.byteLength(text));
 });
 
@@ -105,7 +105,7 @@ describe('a number', () => {
     ['1e3', '1000'],
     ['0.1e-2', '0.001'],
     ['12345678901234567890123456789012345678', '12345678901234567890123456789012345678'],
-  ])('%s is kept as %s', (text, kept) => {
+  ])('%s is normalized to %s', (text, kept) => {
     expect(numberOf(text)).toBe(kept);
   });
 
@@ -119,7 +119,7 @@ describe('a number', () => {
     ['1e999999999', 'Number overflow'],
     ['1e-131', 'Number underflow'],
     ['123456789012345678901234567890123456789', 'more than 38 significant digits'],
-  ])('%s is refused', (text, why) => {
+  ])('%s is rejected', (text, why) => {
     expect(() => numberOf(text)).toThrow(why);
   });
 });

@@ -1,4 +1,4 @@
-/** Any attribute value, for property tests. */
+/** Generators of attribute values for property tests. */
 import fc from 'fast-check';
 import { numberFrom, numberOf } from '../../src/item/number.ts';
 import type { KeyValue } from '../../src/item/keyText.ts';
@@ -18,7 +18,7 @@ export const numbers: fc.Arbitrary<string> = fc.oneof(
     .map(([sign, all, exponent]) => numberOf(numberFrom(sign, all, exponent))),
 );
 
-/** Also such as are no letters, or take two code units. */
+/** Includes control characters and surrogate pairs. */
 export const texts = fc.string({ unit: 'binary', maxLength: 6 });
 export const bytes = fc
   .uint8Array({ maxLength: 8 })

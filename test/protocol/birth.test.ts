@@ -1,4 +1,4 @@
-/** Unit tests of src/protocol/birth.ts: how the members of a child begin. */
+/** Unit tests of src/protocol/birth.ts, which starts the members of a split's child group. */
 import { describe, expect, it } from 'vitest';
 import { begin, invariants, lead, waitsForDisk } from '../../src/protocol/birth.ts';
 import { restart } from '../../src/protocol/membership/recovery.ts';
@@ -15,29 +15,29 @@ function started(id: string): State {
 }
 
 describe('Begin', () => {
-  it('has the first member alone wait for its disk', () => {
+  it('makes only the first member wait for its disk', () => {
     expect(members.map((id) => waitsForDisk(begin(id, members, 7)))).toEqual([true, false, false]);
   });
 });
 
 describe('Lead', () => {
-  it('is for the first member, whom all have joined, and who has granted no lease', () => {
+  it('makes the first member leader, with all members joined and no lease granted', () => {
     const leader = { phase: 'leader', barrier: 7, acked: { a: 7, c: 7 }, grants: [] };
     expect(lead(started('b'), { isNew: true })).toMatchObject(leader);
   });
 
-  it('leaves the others the lease that a process before them may have granted', () => {
+  it('makes the other members honour a lease that an earlier process may have granted', () => {
     const follower = { phase: 'follower', grants: [{ untilMs: 2_100 }] };
     expect(lead(started('a'), { isNew: true })).toMatchObject(follower);
   });
 
-  it('is for no process that finds the child on its disk', () => {
+  it('does not make a process leader if it finds the child on its disk', () => {
     expect(lead(started('b'), { isNew: false }).phase).toBe('follower');
   });
 });
 
 describe('OneValueInv', () => {
-  it('fails where two values were sent', () => {
+  it('fails if two values were sent', () => {
     expect([new Set(['u']), new Set(['u', 'v'])].map(invariants.OneValueInv)).toEqual([
       true,
       false,

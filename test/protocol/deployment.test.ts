@@ -7,13 +7,13 @@ const told = (reads: number, pinned = 0, inUse = 0) => ({ reads, pinned, inUse }
 const amongNew = hear(hear(alone, 'b', told(2)), 'c', told(2));
 
 describe('Stop', () => {
-  it('waits for all others', () => {
+  it('requires all other nodes to be up', () => {
     expect([stop([true, true]), stop([true, false])]).toEqual([true, false]);
   });
 });
 
 describe('Start', () => {
-  it('lets a program go back as far as the pin, and no further', () => {
+  it('allows a rollback to the pinned version, and no further', () => {
     const kept = { pinned: 1, inUse: 0 };
     const started = [0, 1, 2].map((reads) => start(kept, { reads, others: [] })?.reads);
     expect(started).toEqual([undefined, 1, 2]);
@@ -22,17 +22,17 @@ describe('Start', () => {
 });
 
 describe('Hear', () => {
-  it('follows a pin, unless its own program does not read so far', () => {
+  it("adopts a peer's pin, unless its own program cannot read that version", () => {
     expect([2, 3].map((pinned) => hear(alone, 'b', told(3, pinned)).pinned)).toEqual([2, 0]);
   });
 
-  it('learns from one node what all have pinned', () => {
+  it('learns from a single peer which version all nodes have pinned', () => {
     expect(hear(alone, 'b', told(3, 3, 1))).toMatchObject({ pinned: 1, inUse: 1 });
   });
 });
 
 describe('Pin', () => {
-  it('pins nothing beside a node that reads less, or was not heard', () => {
+  it('pins nothing while a peer reads only older versions or has not reported', () => {
     expect(pin(hear(alone, 'b', told(2)), 1)).toBeUndefined();
     expect(pin(hear(amongNew, 'c', told(1)), 2)).toBeUndefined();
     expect(pin(amongNew, 2)?.pinned).toBe(2);
@@ -40,7 +40,7 @@ describe('Pin', () => {
 });
 
 describe('Write', () => {
-  it('waits for the last pin', () => {
+  it('waits until every node has pinned the version', () => {
     const most = hear(pin(amongNew, 2)!, 'b', told(2, 2));
     expect([write(most, 2), write(hear(most, 'c', told(2, 2)), 2)]).toEqual([false, true]);
   });

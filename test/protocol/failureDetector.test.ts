@@ -41,37 +41,37 @@ describe('SendHeartbeat', () => {
     expect(step?.outputs).toEqual([{ kind: 'renew' }]);
     expect(step && sendHeartbeat(step.state, setup)).toBeUndefined();
   });
-  it('is more frequent than the timeout, or nothing starts', () => {
+  it('throws at startup unless the interval is shorter than the timeout', () => {
     expect(() => init('leader', { ...setup, interval: 3 })).toThrow(/timeout/);
   });
 });
 
 describe('ReceiveHeartbeat', () => {
-  it('ends a question', () => {
+  it('cancels a pending question', () => {
     expect(receiveHeartbeat({ ...asking, silent: ['b'] }, setup)?.state).toEqual({
       ...follower,
       question: 2,
     });
   });
-  it('comes too late for one that elects', () => {
+  it('is disabled once the follower has started an election', () => {
     expect(receiveHeartbeat({ ...asking, phase: 'electing' }, setup)).toBeUndefined();
   });
 });
 
 describe('Ask', () => {
-  it('asks all peers but the leader, by a new number', () => {
+  it('asks all peers except the leader, with a new question number', () => {
     const step = ask({ ...asking, silent: ['b'] }, setup);
     expect(step?.state).toMatchObject({ question: 3, silent: [] });
     expect(step?.outputs).toHaveLength(3);
   });
-  it('is not enabled while the leader is heard, or a peer says that it is', () => {
+  it('is disabled while the follower or one of its peers hears the leader', () => {
     expect(ask({ ...follower, left: 1, heard: 1 }, setup)).toBeUndefined();
     expect(ask({ ...told, left: 1 }, setup)).toBeUndefined();
   });
 });
 
 describe('Answer', () => {
-  it('says whether the leader itself is heard, and not what a peer said of it', () => {
+  it('reports whether it hears the leader itself, and ignores what peers have reported', () => {
     const message = { type: 'Question', from: 'b', to: 'a', number: 5 } as const;
     const given = (state: Follower) => answer(state, { message }).outputs[0];
     expect(given(follower)).toMatchObject({ message: { to: 'b', number: 5, hears: true } });
@@ -81,11 +81,11 @@ describe('Answer', () => {
 });
 
 describe('ReceiveAnswer', () => {
-  it('collects who does not hear the leader, each once', () => {
+  it('counts each peer that does not hear the leader once', () => {
     const once = receiveAnswer(asking, { message: said('b', false) }, setup)?.state ?? asking;
     expect(receiveAnswer(once, { message: said('b', false) }, setup)?.state.silent).toEqual(['b']);
   });
-  it('waits on where one peer hears it, and has not heard it itself', () => {
+  it('keeps following if a peer hears the leader, without counting that as a heartbeat', () => {
     const step = receiveAnswer({ ...asking, silent: ['b'] }, { message: said('c', true) }, setup);
     expect(step?.state).toMatchObject({ phase: 'following', left: 3, heard: 0, silent: [] });
   });
@@ -95,7 +95,7 @@ describe('ReceiveAnswer', () => {
 });
 
 describe('Elect', () => {
-  it('takes a quorum that does not hear the leader', () => {
+  it('requires a quorum that does not hear the leader', () => {
     expect(elect({ ...asking, silent: ['b'] }, setup)).toBeUndefined();
     const step = elect({ ...asking, silent: ['b', 'c'] }, setup);
     expect(step?.state.phase).toBe('electing');
@@ -104,7 +104,7 @@ describe('Elect', () => {
 });
 
 describe('Advance', () => {
-  it('counts down, and not below 0', () => {
+  it('counts the timers down, and stops at 0', () => {
     expect(advance(follower, { elapsed: 9 })).toMatchObject({ left: 0, heard: 0 });
     expect(advance({ ...told, heard: 1 }, { elapsed: 2 })).toMatchObject({ left: 1, heard: 0 });
     expect(advance({ role: 'leader', due: 2 }, { elapsed: 1 }).due).toBe(1);
@@ -128,7 +128,7 @@ describe('schedules beyond the bounds of the models', () => {
     CrashMax: 0,
   };
   const actions = Object.keys(failureDetector.actions);
-  // Time passes only between heartbeats that all have arrived: those steps come more often.
+  // Time advances only once all heartbeats have arrived, so these actions are picked more often.
   const frequent = ['Advance', 'SendHeartbeat', 'ReceiveHeartbeat', 'CutLink'];
   const named = fc.oneof(fc.constantFrom(...actions), fc.constantFrom(...frequent));
   const step = fc.tuple(named, fc.nat(3), fc.nat(50));
@@ -144,7 +144,7 @@ describe('schedules beyond the bounds of the models', () => {
     return (taken as World | undefined) ?? world;
   }
 
-  it('never elects while the leader runs and two of four followers hear it', () => {
+  it('never starts an election while the leader is up and two of four followers hear it', () => {
     let asked = 0;
     const schedules = fc.array(step, { minLength: 150, maxLength: 300 });
     fc.assert(

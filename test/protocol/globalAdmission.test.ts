@@ -39,7 +39,7 @@ const granted: GrantMessage = { type: 'Grant', router: 'r', number: 101, tokens:
 
 function asked(): Router {
   const step = ask(router, { router: 'r' }, setup);
-  if (!step) throw new Error('a new router may ask');
+  if (!step) throw new Error('Ask should be enabled for a new router');
   return step.state;
 }
 const funded = (): Router => receiveGrant(asked(), { message: granted })?.state ?? router;
@@ -64,13 +64,13 @@ describe('Init', () => {
     ['times', { lifetime: 1.5 }],
     ['askInterval', { askInterval: 10 }],
     ['budget', { restartBudget: -1 }],
-  ])('refuses limits that contradict themselves: %s', (message, wrong) => {
+  ])('rejects inconsistent limits: %s', (message, wrong) => {
     expect(() => init('server', { ...setup, ...wrong })).toThrow(message);
   });
 });
 
 describe('Ask', () => {
-  it('sends a request with a new number, and counts the lifetime from here', () => {
+  it('sends a request with a new number, and starts the lifetime at that moment', () => {
     const step = ask(router, { router: 'r' }, setup);
     const message: RequestMessage = { type: 'Request', router: 'r', number: 101 };
     expect(step?.outputs).toEqual([{ kind: 'send', to: 'server', message }]);
@@ -78,7 +78,7 @@ describe('Ask', () => {
     if (step) holds(step.state);
   });
 
-  it('is disabled with enough tokens, while a request is open, and before askInterval is over', () => {
+  it('is disabled with enough tokens, while a request is pending, and within askInterval', () => {
     expect(ask(funded(), { router: 'r' }, setup)).toBeUndefined();
     expect(ask(asked(), { router: 'r' }, setup)).toBeUndefined();
     const low: Router = { ...funded(), tokens: 3 };
@@ -89,7 +89,7 @@ describe('Ask', () => {
     expect(ask(two, { router: 'r' }, setup)?.state.number).toBe(102);
   });
 
-  it('is enabled again when the open request has expired', () => {
+  it('is enabled again once the pending request has expired', () => {
     const expired = advance(asked(), { elapsed: 9 }, setup).state;
     expect(ask(expired, { router: 'r' }, setup)).toBeDefined();
   });
@@ -115,14 +115,14 @@ describe('Grant', () => {
 });
 
 describe('ReceiveGrant', () => {
-  it('gives the router the tokens for what is left of the lifetime', () => {
+  it('gives the router the tokens for the rest of the lifetime', () => {
     const late = advance(asked(), { elapsed: 4 }, setup).state;
     const step = receiveGrant(late, { message: granted });
     expect(step?.state).toMatchObject({ tokens: 12, life: 5, waiting: false });
     if (step) holds(step.state);
   });
 
-  it('replaces what is left of the grant before', () => {
+  it('replaces the remainder of the previous grant', () => {
     const low: Router = { ...asked(), tokens: 3, life: 1 };
     expect(receiveGrant(low, { message: granted })?.state).toMatchObject({ tokens: 12, life: 9 });
   });
@@ -136,7 +136,7 @@ describe('ReceiveGrant', () => {
 });
 
 describe('Spend', () => {
-  it('admits what the tokens cover', () => {
+  it('admits a request that the tokens cover', () => {
     const step = spend(funded(), { cost: 4 }, setup);
     expect(step?.state).toMatchObject({ tokens: 8, life: 9 });
     expect(step?.outputs).toEqual([{ kind: 'reply', outcome: 'admitted' }]);
@@ -145,18 +145,18 @@ describe('Spend', () => {
     if (last) holds(last.state);
   });
 
-  it('is disabled where the tokens do not cover it', () => {
+  it('is disabled if the tokens do not cover the cost', () => {
     expect(spend({ ...funded(), tokens: 3 }, { cost: 4 }, setup)).toBeUndefined();
   });
 
-  it('refuses a cost that is no positive integer, or for which no router would ask', () => {
+  it('rejects a cost that is not a positive integer or exceeds the low-water mark', () => {
     for (const cost of [0, 0.5, 5])
       expect(() => spend(router, { cost }, setup)).toThrow(/cost/);
   });
 });
 
 describe('Throttle', () => {
-  it('refuses what the tokens do not cover while the router waits for more', () => {
+  it('throttles a request that the tokens do not cover while the router waits for more', () => {
     const state = asked();
     expect(throttle(state, { cost: 1 }, setup)).toEqual({
       state,
@@ -164,14 +164,14 @@ describe('Throttle', () => {
     });
   });
 
-  it('is disabled where the tokens cover it, and where the router has not asked', () => {
+  it('is disabled if the tokens cover the cost, or if the router has not asked for more', () => {
     expect(throttle(funded(), { cost: 4 }, setup)).toBeUndefined();
     expect(throttle(router, { cost: 4 }, setup)).toBeUndefined();
   });
 });
 
 describe('Restart', () => {
-  it('starts full on the budget and empty beyond it', () => {
+  it('starts with a full bucket within the restart budget, and with an empty one beyond it', () => {
     const first = restart({ restartsLeft: 1 }, setup).state;
     expect(first).toEqual({ role: 'server', bucket: 40, restartsLeft: 0 });
     const second = restart(first, setup).state;
@@ -188,7 +188,7 @@ describe('Advance', () => {
     expect(advance(low, { elapsed: 300 }, setup).state.bucket).toBe(40);
   });
 
-  it('takes the tokens of a router when their life ends, not before', () => {
+  it("expires a router's tokens exactly when their lifetime ends", () => {
     const old = advance(funded(), { elapsed: 8 }, setup).state;
     expect(old).toMatchObject({ tokens: 12, life: 1 });
     const expired = advance(old, { elapsed: 1 }, setup).state;
@@ -196,7 +196,7 @@ describe('Advance', () => {
     holds(expired);
   });
 
-  it('refuses time that stands still', () => {
+  it('rejects an elapsed time of zero', () => {
     expect(() => advance(server, { elapsed: 0 }, setup)).toThrow('time');
   });
 });
@@ -213,7 +213,7 @@ const tight: Setup = {
   restartBudget: 1,
 };
 
-/** Mostly the next message that nobody received yet, else any of the past once more. */
+/** Usually delivers the next undelivered message, and sometimes repeats an earlier one. */
 class Channel<T> {
   readonly sent: T[] = [];
   private next = 0;
@@ -226,7 +226,7 @@ class Channel<T> {
   }
 }
 
-/** A table with many routers: every message of the past may still come, more than once or never. */
+/** A table with many routers. Any message that was sent may arrive late, repeatedly, or never. */
 class Table {
   server = init('server', tight);
   readonly routers: Router[];
@@ -278,7 +278,7 @@ class Table {
     if (step) this.routers[r] = step.state;
   }
 
-  /** Mostly a router with tokens: the others' requests are refused at once. */
+  /** Usually picks a router that has tokens, because the others throttle every request. */
   private spender(r: number, pick: number): number {
     const funded = [...this.routers.keys()].filter((name) => this.routers[name]?.tokens);
     return (pick % 4 === 0 ? undefined : funded[pick % Math.max(1, funded.length)]) ?? r;
@@ -323,7 +323,7 @@ class Table {
 }
 
 describe('Random schedules beyond the models', () => {
-  it('keep the bound of a window with 12 routers and requests and grants that come again', () => {
+  it('respect the bound on a window with 12 routers and duplicated requests and grants', () => {
     let total = 0;
     const move = fc.tuple(fc.nat(19), fc.nat(11), fc.integer({ min: 1, max: 2 }), fc.nat(1000));
     fc.assert(

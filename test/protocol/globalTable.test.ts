@@ -5,13 +5,13 @@ const east = write(init, { region: 'east', now: 5, value: 'a' });
 const west = write(init, { region: 'west', now: 5, value: null });
 
 describe('Write', () => {
-  it('is later than what it replaces where the clock is behind', () => {
+  it('gets a later timestamp than the copy that it replaces, even if the clock is behind', () => {
     expect(write(west, { region: 'east', now: 1, value: 'b' }).time).toBe(6);
   });
 });
 
 describe('Expire', () => {
-  it('wins over the copy that it deletes, and loses to a renewal by a clock that is behind', () => {
+  it('wins over the copy that it deletes, but loses to a renewal from a clock that is behind', () => {
     const renewed = write(east, { region: 'a', now: 1, value: 'b' });
     expect(merge(east, expire(east)).value).toBeNull();
     expect(merge(expire(east), renewed)).toBe(renewed);
@@ -21,7 +21,7 @@ describe('Expire', () => {
 });
 
 describe('Merge', () => {
-  it('decides a tie alike in both regions, for a deletion too', () => {
+  it('breaks a tie in the same way in both regions, even for a deletion', () => {
     expect(invariants.EqualInv([east, west])).toBe(false);
     expect(invariants.EqualInv([merge(east, west), merge(west, east), west])).toBe(true);
   });

@@ -43,7 +43,10 @@ const setup: Setup = {
   firstReport: 0,
   led: { p: { limits, followers: ['n2', 'n3'], term: 1 } },
 };
-/** A cluster beyond the models: every leader, its network, and the meter of each partition. */
+/**
+ * A cluster larger than the models: its nodes, its network, and the measured load of each
+ * partition.
+ */
 class Cluster {
   readonly setups: Setup[];
   readonly nodes: State[];
@@ -103,7 +106,7 @@ class Cluster {
     this.take(n, step);
   }
 
-  /** Delivers any message of the past; it stays, so it may come again, or never. */
+  /** Delivers any message that was sent. It stays in the network, so it may be delivered again. */
   deliver(pick: number): void {
     const sent = this.charges[pick % Math.max(1, this.charges.length)];
     if (!sent) return;
@@ -117,7 +120,7 @@ class Cluster {
     this.take(m, refill(this.nodes[m] as State, this.setups[m] as Setup));
     const partition = { partition: `p${p}`, term: 1 };
     const sent = report(this.nodes[m] as State, partition, this.setups[m] as Setup);
-    if (!sent) throw new Error('a refilled node reports');
+    if (!sent) throw new Error('Report should be enabled after a refill');
     this.nodes[m] = sent.state;
     this.reports.push({ to: n, message: sent.message });
     const taken = this.reports[(pick * 7 + p) % this.reports.length] as (typeof this.reports)[0];
@@ -168,7 +171,7 @@ function run(cluster: Cluster, [kind, anyPartition, cost, pick]: Move): void {
 }
 
 describe('Random schedules beyond the models', () => {
-  it('keep every invariant with 12 partitions on 5 nodes and messages lost, repeated, reordered', () => {
+  it('preserve every invariant with 12 partitions on 5 nodes, and lost, repeated and reordered messages', () => {
     let admitted = 0;
     fc.assert(
       fc.property(moves, (schedule) => {
@@ -184,7 +187,7 @@ describe('Random schedules beyond the models', () => {
     expect(admitted).toBeGreaterThan(10_000);
   });
 
-  it('charge a follower for exactly the writes it was told of, whatever was lost or repeated', () => {
+  it('charge a follower exactly the highest total that it received, despite loss and duplication', () => {
     fc.assert(
       fc.property(fc.array(fc.nat(9), { maxLength: 30, size: 'max' }), (picks) => {
         const totals = [3, 5, 9, 14, 20, 21, 30, 33, 40, 41];

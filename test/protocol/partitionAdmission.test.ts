@@ -1,5 +1,5 @@
 /**
- * Unit tests of src/protocol/partitionAdmission.ts, one describe per action; random schedules stand
+ * Unit tests of src/protocol/partitionAdmission.ts, one describe per action. Random schedules are
  * in partitionAdmission.schedules.test.ts.
  */
 import { describe, expect, it } from 'vitest';
@@ -48,7 +48,7 @@ function holds(state: State, own: Setup = setup): void {
   }
 }
 
-/** The state in which the allocated write tokens are gone and both followers reported `tokens`. */
+/** A state in which the allocated write tokens are used up and both followers reported `tokens`. */
 function exhausted(tokens: number): State {
   const full = init(setup);
   return {
@@ -69,7 +69,7 @@ describe('Init', () => {
     holds(state);
   });
 
-  it('keeps the buckets of a partition that it keeps leading, and fills those of a new term', () => {
+  it('keeps the buckets of a partition that it still leads, and refills them in a new term', () => {
     const led = {
       p: { limits, followers: ['n2'], term: 1 },
       q: { limits, followers: [], term: 1 },
@@ -84,7 +84,7 @@ describe('Init', () => {
     expect(init(newTerm, spent).node).toEqual(spent.node);
   });
 
-  it('refuses a ceiling that lies below what is allocated', () => {
+  it('rejects a ceiling below the allocated capacity', () => {
     const low = { ...limits, ceilingCap: both(9) };
     const led = { p: { limits: low, followers: [], term: 1 } };
     expect(() => init({ ...setup, led })).toThrow('ceiling');
@@ -92,7 +92,7 @@ describe('Init', () => {
 });
 
 describe('AdmitAllocated', () => {
-  it('charges share, ceiling, node and reports, and tells every follower the new total', () => {
+  it('charges the allocated, ceiling, node and reported buckets, and sends every follower the new total', () => {
     const step = admitAllocated(init(setup), write(4), setup);
     expect(step?.state.allocated.p).toEqual({ read: 10, write: 6 });
     expect(step?.state.ceiling.p).toEqual({ read: 18, write: 14 });
@@ -116,12 +116,12 @@ describe('AdmitAllocated', () => {
     expect(admitAllocated(state, write(10), setup)?.state.node.write).toBe(-10);
   });
 
-  it('is disabled without tokens and before a refill that is due', () => {
+  it('is disabled without tokens, and while a refill is due', () => {
     expect(admitAllocated(exhausted(20), write(1), setup)).toBeUndefined();
     expect(admitAllocated({ ...init(setup), unrefilled: 1 }, write(1), setup)).toBeUndefined();
   });
 
-  it('refuses a cost that is no positive integer or more than the bucket can hold', () => {
+  it("rejects a cost that is not a positive integer or exceeds the bucket's capacity", () => {
     for (const cost of [0, -1, 0.5, 11]) {
       expect(() => admitAllocated(init(setup), write(cost), setup)).toThrow('cost');
     }
@@ -129,7 +129,7 @@ describe('AdmitAllocated', () => {
 });
 
 describe('AdmitBurst', () => {
-  it('charges burst, ceiling, node and reports, not the share', () => {
+  it('charges the burst, ceiling, node and reported buckets, but not the allocated one', () => {
     const step = admitBurst(exhausted(8), write(8), setup);
     expect(step?.state.burst.p).toEqual({ read: 20, write: 12 });
     expect(step?.state.allocated.p).toEqual({ read: 10, write: 0 });
@@ -149,19 +149,19 @@ describe('AdmitBurst', () => {
     ['the ceiling', { ceiling: { p: both(3) } }],
     ["the leader's node", { node: both(3) }],
     ['one follower', { reported: { p: { n2: 20, n3: 3 } } }],
-  ])('is disabled where %s is short of the cost', (_name, short) => {
+  ])('is disabled if %s has too few tokens', (_name, short) => {
     const state: State = { ...exhausted(20), ...short };
     expect(admitBurst(state, write(4), setup)).toBeUndefined();
     expect(throttle(state, write(4), setup)).toBeDefined();
     expect(admitBurst(state, write(3), setup)).toBeDefined();
   });
 
-  it('asks no follower for a read', () => {
+  it("ignores the followers' tokens for a read", () => {
     const state: State = { ...exhausted(0), allocated: { p: both(0) } };
     expect(admitBurst(state, read(3), setup)).toBeDefined();
   });
 
-  it('leaves room under the ceiling for the allocated tokens that are left', () => {
+  it('reserves capacity under the ceiling for the remaining allocated tokens', () => {
     const state: State = { ...exhausted(20), allocated: { p: both(3) }, ceiling: { p: both(7) } };
     expect(admitBurst(state, write(5), setup)).toBeUndefined();
     expect(admitBurst(state, write(4), setup)).toBeDefined();
@@ -169,13 +169,13 @@ describe('AdmitBurst', () => {
 });
 
 describe('Throttle', () => {
-  it('replies and changes nothing where no bucket covers the request', () => {
+  it('replies and changes nothing if no bucket covers the request', () => {
     const state = exhausted(0);
     const step = throttle(state, write(1), setup);
     expect(step).toEqual({ state, outputs: [{ kind: 'reply', outcome: 'throttled' }] });
   });
 
-  it('is disabled where a bucket covers the request, and before a refill that is due', () => {
+  it('is disabled if a bucket covers the request, and while a refill is due', () => {
     expect(throttle(init(setup), write(1), setup)).toBeUndefined();
     expect(throttle(exhausted(1), write(1), setup)).toBeUndefined();
     expect(throttle({ ...exhausted(0), unrefilled: 1 }, write(1), setup)).toBeUndefined();
@@ -185,7 +185,7 @@ describe('Throttle', () => {
 describe('Charge', () => {
   const message: ChargeMessage = { type: 'Charge', partition: 'q', term: 2, total: 7 };
 
-  it("charges the follower's node for what is new in the total", () => {
+  it("charges the follower's node for the increase in the total", () => {
     const first = charge(init(setup), message)?.state;
     expect(first?.node.write).toBe(23);
     const second = first && charge(first, { ...message, total: 9 })?.state;
@@ -193,7 +193,7 @@ describe('Charge', () => {
     if (second) holds(second);
   });
 
-  it('is disabled for a total it knows, an older one, an older term and before a refill', () => {
+  it('is disabled for a known or lower total, for an older term, and while a refill is due', () => {
     const state = charge(init(setup), message)?.state ?? init(setup);
     expect(charge(state, message)).toBeUndefined();
     expect(charge(state, { ...message, total: 6 })).toBeUndefined();
@@ -201,7 +201,7 @@ describe('Charge', () => {
     expect(charge({ ...state, unrefilled: 1 }, { ...message, total: 9 })).toBeUndefined();
   });
 
-  it('counts a new leader from 0', () => {
+  it("counts a new leader's total from 0", () => {
     const state = charge(init(setup), message)?.state ?? init(setup);
     expect(charge(state, { ...message, term: 3, total: 2 })?.state.node.write).toBe(21);
   });
@@ -210,7 +210,7 @@ describe('Charge', () => {
 describe('Collect', () => {
   const follower: Setup = { ...setup, self: 'n2', led: {} };
 
-  it('takes what the follower has, less the writes that it has not charged yet', () => {
+  it("records the follower's tokens, minus the writes that it has not been charged for yet", () => {
     const writing = admitAllocated(init(setup), write(4), setup)?.state ?? init(setup);
     const sent = report(init(follower), { partition: 'p', term: 1 }, follower);
     const step = sent && collect(writing, sent.message);
@@ -218,17 +218,17 @@ describe('Collect', () => {
     if (step) holds(step.state);
   });
 
-  it('never takes a debt for tokens', () => {
+  it('treats a negative balance as no tokens', () => {
     const inDebt = { ...init(follower), node: both(-5) };
     const sent = report(inDebt, { partition: 'p', term: 1 }, follower);
     const leader: State = { ...init(setup), reported: { p: { n2: 3, n3: 3 } } };
     expect(sent && collect(leader, sent.message)?.state.reported.p).toEqual({ n2: 0, n3: 3 });
   });
 
-  it('ignores an older report, a repeated one, another term, and a node that does not follow', () => {
+  it('ignores an older or repeated report, another term, and a node that is not a follower', () => {
     const first = report(init(follower), { partition: 'p', term: 1 }, follower);
     const second = first && report(first.state, { partition: 'p', term: 1 }, follower);
-    if (!first || !second) throw new Error('a refilled node reports');
+    if (!first || !second) throw new Error('Report should be enabled after a refill');
     const heard = collect(init(setup), second.message)?.state ?? init(setup);
     expect(collect(heard, first.message)).toBeUndefined();
     expect(collect(heard, second.message)).toBeUndefined();
@@ -236,14 +236,14 @@ describe('Collect', () => {
     expect(collect(init(setup), { ...first.message, from: 'n9' })).toBeUndefined();
   });
 
-  it('waits for a refill that is due at the follower', () => {
+  it('gets no report while a refill is due at the follower', () => {
     const due = { ...init(follower), unrefilled: 1 };
     expect(report(due, { partition: 'p', term: 1 }, follower)).toBeUndefined();
   });
 });
 
 describe('Refill', () => {
-  it('credits the time that passed once, and keeps what the share cannot hold for bursts', () => {
+  it('credits the elapsed time once, and adds the overflow of the allocated bucket to the burst bucket', () => {
     const state: State = {
       ...exhausted(0),
       allocated: { p: both(8) },
@@ -262,13 +262,13 @@ describe('Refill', () => {
 });
 
 describe('Advance', () => {
-  it('lets time wait for a refill, up to lagMax', () => {
+  it('accumulates time until the next refill, up to lagMax', () => {
     const step = advance(init(setup), { elapsed: 4 }, setup);
     expect(step?.state.unrefilled).toBe(4);
     expect(step && advance(step.state, { elapsed: 1 }, setup)).toBeUndefined();
   });
 
-  it('refuses time that stands still', () => {
+  it('rejects an elapsed time of zero', () => {
     expect(() => advance(init(setup), { elapsed: 0 }, setup)).toThrow('time');
   });
 });

@@ -13,20 +13,20 @@ const active = confirmed(confirmed(both, 7), 8);
 const disk: Disk = { id: 'a', known: new Set(), held: new Set() };
 
 describe('Reserve', () => {
-  it('gives a part a group, and no second one', () => {
+  it('assigns at most one group to a hash range', () => {
     expect(reserved.groups).toEqual([{ from: '', number: 7, members, phase: 'making' }]);
     expect(placement.reserve(reserved, { from: '', number: 9, members })).toBeUndefined();
     expect(placement.invariants.OneGroupInv(both)).toBe(true);
   });
 
-  it('takes no number that the table has had, and none once it is there', () => {
+  it('is disabled for a number that the table has used, and once the table is active', () => {
     expect(placement.reserve(reserved, { from: 'M', number: 7, members })).toBeUndefined();
     expect(placement.reserve(active, { from: '', number: 9, members })).toBeUndefined();
   });
 });
 
 describe('GiveUp', () => {
-  it('lets the part have another number, and the first one end', () => {
+  it('starts deleting the group, and lets its range be reserved under another number', () => {
     const given = placement.giveUp(reserved, { number: 7 })!;
     const next = placement.reserve(given, { from: '', number: 9, members: ['a', 'b', 'd'] })!;
     expect(next.groups.map(({ phase }) => phase)).toEqual(['ending', 'making']);
@@ -35,7 +35,7 @@ describe('GiveUp', () => {
 });
 
 describe('Confirm', () => {
-  it('needs most members, and the table is there once all parts are', () => {
+  it('requires a majority of members, and activates the table once all groups are confirmed', () => {
     expect(placement.confirm(both, { number: 7, standing: ['a'] })).toBeUndefined();
     expect(confirmed(both, 7).table).toBe('making');
     expect(active.table).toBe('active');
@@ -43,7 +43,7 @@ describe('Confirm', () => {
 });
 
 describe('Bear', () => {
-  it('begins a member once, on the disk that was meant', () => {
+  it("creates a replica only once, and only on a member's disk", () => {
     const borne = placement.bear(disk, { number: 7, members })!;
     expect([...borne.held]).toEqual([7]);
     expect(placement.bear(borne, { number: 7, members })).toBeUndefined();
@@ -52,7 +52,7 @@ describe('Bear', () => {
 });
 
 describe('Drop', () => {
-  it('keeps a number from coming later, whether or not it was here', () => {
+  it('prevents a later replica with that number, whether or not the disk held one', () => {
     const dropped = placement.drop(disk, { number: 7 })!;
     expect(placement.bear(dropped, { number: 7, members })).toBeUndefined();
     expect(placement.drop(dropped, { number: 7 })).toBeUndefined();
@@ -62,7 +62,7 @@ describe('Drop', () => {
 });
 
 describe('DeleteTable', () => {
-  it('ends all groups, also those that are being made', () => {
+  it('starts deleting all groups, including those that are being created', () => {
     const deleted = placement.deleteTable(confirmed(both, 7))!;
     expect(deleted.groups.map(({ phase }) => phase)).toEqual(['ending', 'ending']);
     expect(placement.deleteTable(deleted)).toBeUndefined();
@@ -70,7 +70,7 @@ describe('DeleteTable', () => {
 });
 
 describe('End', () => {
-  it('needs most members to be gone for good', () => {
+  it('requires a majority of members to have dropped the group', () => {
     const deleted = placement.deleteTable(active)!;
     expect(placement.end(deleted, { number: 7, without: ['b'] })).toBeUndefined();
     expect(placement.end(active, { number: 7, without: members })).toBeUndefined();
@@ -80,7 +80,7 @@ describe('End', () => {
 });
 
 describe('Strike', () => {
-  it('lets the record go after all of its groups', () => {
+  it("deletes the table's record only after all its groups have ended", () => {
     const first = placement.end(placement.deleteTable(active)!, { number: 7, without: members })!;
     expect(placement.strike(first)).toBeUndefined();
     const all = placement.end(first, { number: 8, without: members })!;

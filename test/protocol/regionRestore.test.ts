@@ -1,9 +1,12 @@
-/** What the models of RegionRestore are too small for: more groups, more transactions, groups that end. */
+/**
+ * Cases that the models of RegionRestore are too small for: more groups, more transactions, and
+ * groups that are deleted.
+ */
 import { describe, expect, it } from 'vitest';
 import { closed, init, observe, precedes, publish } from '../../src/protocol/regionRestore.ts';
 import type { Mark, Slots, Step } from '../../src/protocol/regionRestore.ts';
 
-/** Of the groups 1, 2 and so on. */
+/** Maps the groups 1, 2 and so on to the given slots. */
 const slotsOf = (...slots: number[]): Slots => new Map(slots.map((slot, i) => [i + 1, slot]));
 const markOf = (...slots: number[]): Mark => ({
   slots: slotsOf(...slots),
@@ -11,7 +14,7 @@ const markOf = (...slots: number[]): Mark => ({
 });
 
 describe('Observe', () => {
-  it('ends a pass once each group was seen with a leader, though never all at once', () => {
+  it('ends a pass once each group has been seen with a leader, even if never all at once', () => {
     const groups = [1, 2];
     const first = observe(init, { serving: slotsOf(3, 4), groups });
     const half = observe(first.state, { serving: new Map([[2, 5]]), groups });
@@ -30,7 +33,7 @@ describe('Publish', () => {
 });
 
 describe('Restore', () => {
-  it('follows one transaction into another that stands before it in a log', () => {
+  it('extends the cut transitively to a transaction that precedes an included one in a log', () => {
     const step = (group: number, slot: number, phase: number): Step => ({ group, slot, phase });
     const transactions = [
       [step(3, 7, 1), step(2, 4, 2)],
@@ -39,7 +42,7 @@ describe('Restore', () => {
     expect(closed(slotsOf(1, 0, 0), transactions)).toEqual(slotsOf(1, 5, 7));
   });
 
-  it('is bounded by marks between which a group has ended', () => {
+  it('can be bounded by two marks between which a group was deleted', () => {
     expect([precedes(markOf(1, 5), markOf(2)), precedes(markOf(3, 5), markOf(2))]).toEqual([
       true,
       false,

@@ -5,7 +5,7 @@ import { giveUp, init, invariants, whole } from '../../src/protocol/repair.ts';
 const three = init(['a', 'b', 'c']);
 
 describe('GiveUp', () => {
-  it('lets a damaged copy go while both others are whole', () => {
+  it('discards a damaged copy while both other copies are intact', () => {
     const step = giveUp({ ...three, accused: ['a'] }, { replica: 'a' });
     expect(step?.outputs).toEqual([{ kind: 'giveUp', replica: 'a' }]);
     expect(step?.state).toEqual({ ...three, holding: ['b', 'c'], accused: [] });
@@ -14,9 +14,9 @@ describe('GiveUp', () => {
   it.each([
     ['two are accused', { accused: ['a', 'b'] }],
     ['all are accused at once', { accused: ['a', 'b', 'c'] }],
-    ['another one waits to be built again', { holding: ['a', 'b'], accused: ['a'] }],
-    ['nobody has accused it', { accused: ['b'] }],
-  ])('keeps it where %s', (_, of) => {
+    ['another one is waiting to be rebuilt', { holding: ['a', 'b'], accused: ['a'] }],
+    ['it is not accused', { accused: ['b'] }],
+  ])('keeps the copy if %s', (_, of) => {
     expect(giveUp({ ...three, ...of }, { replica: 'a' })).toBeUndefined();
   });
 
@@ -25,8 +25,8 @@ describe('GiveUp', () => {
   });
 });
 
-describe('what is held', () => {
-  it('is a majority of the copies, and whole is what nobody accuses', () => {
+describe('HeldInv and whole', () => {
+  it('require a majority of copies, and count only unaccused copies as intact', () => {
     expect(invariants.HeldInv(three)).toBe(true);
     expect(invariants.HeldInv({ ...three, holding: ['b'] })).toBe(false);
     expect(whole({ ...three, holding: ['a', 'b'], accused: ['b'] })).toEqual(['a']);

@@ -10,7 +10,7 @@ const { parent, child } = split(whole, ask)!;
 const stale = routing.answer(routing.init, whole);
 
 describe('Hear', () => {
-  it('ends with the same owners in whatever order they are told', () => {
+  it('converges on the same owners regardless of the order of updates', () => {
     const told = [whole, parent, child];
     const ends = [told, told.toReversed(), [child, whole, parent]].map((each) =>
       each.reduce(routing.hear, []).map(({ group, from }) => [group, from]),
@@ -20,7 +20,7 @@ describe('Hear', () => {
 });
 
 describe('Call', () => {
-  it('asks the service whether or not the way is known', () => {
+  it('queries the metadata service whether or not the route is cached', () => {
     for (const state of [routing.init, stale]) {
       const called = routing.call(state, 'Z');
       expect(called.outputs).toEqual([{ kind: 'ask', place: 'Z' }]);
@@ -31,7 +31,7 @@ describe('Call', () => {
 });
 
 describe('Answer', () => {
-  it('teaches what is newer, and nothing where the service knows nothing', () => {
+  it('caches a newer owner, and ignores an older or empty answer', () => {
     const state = routing.answer(stale, child);
     expect(routing.call(state, 'Z').call.group).toBe(2);
     expect(routing.answer(routing.answer(state, whole), undefined)).toEqual(state);
@@ -39,20 +39,20 @@ describe('Answer', () => {
 });
 
 describe('LookUp', () => {
-  it('knows the way by the record of the table alone', () => {
+  it("learns a route from the table's record alone", () => {
     expect(routing.call(routing.lookUp(routing.init, [whole]), 'Z').call.group).toBe(1);
   });
 });
 
 describe('Serve', () => {
-  it('takes a write of a place that the group has, and no other', () => {
+  it('accepts a write only for a key hash that the group owns', () => {
     expect(routing.serve(parent, { place: 'A' })).toBe(true);
     expect(routing.serve(parent, { place: 'Z' })).toBe(false);
   });
 });
 
 describe('Redirect', () => {
-  it('goes on to the group that begins where this one ends, and keeps the way', () => {
+  it('redirects to the group that starts where this one ends, and caches the route', () => {
     const sent = { place: 'Z', group: 1 };
     const next = routing.redirect(stale, { call: sent, range: parent })!;
     expect(next.call.group).toBe(2);
@@ -60,7 +60,7 @@ describe('Redirect', () => {
     expect(routing.redirect(stale, { call: sent, range: whole })).toBeUndefined();
   });
 
-  it('asks whoever the group split from it last for what it gave away before', () => {
+  it('redirects to the most recent child for a range that an earlier split gave away', () => {
     const again = { generation: 1, at: 'C', group: 3, members: [] };
     const { parent: smaller } = split(parent, again)!;
     const next = routing.redirect(stale, { call: { place: 'Z', group: 1 }, range: smaller })!;

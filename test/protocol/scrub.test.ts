@@ -22,7 +22,7 @@ const scrubbing: Scrubber = {
 const replicas = ['a', 'b'];
 
 describe('Mark', () => {
-  it('marks the end of the log, one position at a time', () => {
+  it('marks the end of the log, unless a scrub is in progress', () => {
     const step = mark(init('scrubber'), { length: 7 });
     expect(step?.state.marker).toBe(7);
     expect(step?.outputs).toEqual([{ kind: 'mark', at: 7 }]);
@@ -31,7 +31,7 @@ describe('Mark', () => {
 });
 
 describe('Apply', () => {
-  it('goes on up to the marker, and past it once the report is given', () => {
+  it('applies entries up to the marker, and beyond it only after reporting', () => {
     expect(apply(at(2, 3), { length: 9 })?.state.applied).toBe(3);
     expect(apply(at(3, 3), { length: 9 })).toBeUndefined();
     expect(apply(at(3), { length: 9 })?.outputs).toEqual([{ kind: 'apply', position: 4 }]);
@@ -42,12 +42,12 @@ describe('Apply', () => {
 });
 
 describe('Report', () => {
-  it('tells the checksum at the marker, once', () => {
+  it('reports the checksum at the marker, once', () => {
     const step = report(at(3, 3), { copy: 'x' });
     expect(step?.outputs).toEqual([{ kind: 'send', report: { at: 3, copy: 'x' } }]);
     expect(step && report(step.state, { copy: 'x' })).toBeUndefined();
   });
-  it('tells nothing at another position', () => {
+  it('is disabled at any other position', () => {
     expect(report(at(2, 3), { copy: 'x' })).toBeUndefined();
     expect(report(at(3), { copy: 'x' })).toBeUndefined();
   });
@@ -55,7 +55,7 @@ describe('Report', () => {
 
 describe('Rebuild', () => {
   const marked: Scrubber = { ...init('scrubber'), marker: 3 };
-  it('waits until the archive has come to the marker', () => {
+  it('waits until the archive has reached the marker', () => {
     expect(rebuild(marked, { archived: 2, copy: 'x' })).toBeUndefined();
     expect(rebuild(marked, { archived: 3, copy: 'x' })?.state.reference).toEqual({
       at: 3,
@@ -66,18 +66,18 @@ describe('Rebuild', () => {
 });
 
 describe('Compare', () => {
-  it('ends the scrub in silence where all copies are as the reference', () => {
+  it('ends the scrub without an alarm if all copies match the reference', () => {
     const step = compare(scrubbing, { replicas });
     expect(step?.outputs).toEqual([]);
     expect(step?.state).toEqual(init('scrubber'));
   });
-  it('accuses the copy that differs', () => {
+  it('raises an alarm for the copy that differs', () => {
     const reports = { ...scrubbing.reports, b: { at: 3, copy: 'y' } };
     const step = compare({ ...scrubbing, reports, alarm: ['a'] }, { replicas });
     expect(step?.outputs).toEqual([{ kind: 'alarm', replicas: ['b'] }]);
     expect(step?.state.alarm).toEqual(['a', 'b']);
   });
-  it('accuses all where they agree against the archive', () => {
+  it('raises an alarm for all copies if they agree with each other but not with the archive', () => {
     const step = compare({ ...scrubbing, reference: { at: 3, copy: 'z' } }, { replicas });
     expect(step?.state.alarm).toEqual(['a', 'b']);
   });
@@ -88,7 +88,7 @@ describe('Compare', () => {
 });
 
 describe('invariants', () => {
-  it('hold what is compared to one position', () => {
+  it('require all compared reports to be for the same position', () => {
     expect(invariants.OnePositionInv(scrubbing)).toBe(true);
     expect(invariants.OnePositionInv({ ...scrubbing, marker: 4 })).toBe(false);
   });

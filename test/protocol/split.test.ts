@@ -1,4 +1,6 @@
-/** Unit tests of src/protocol/split.ts: who owns which places, and what others know of that. */
+/**
+ * Unit tests of src/protocol/split.ts: which group owns each key hash, and how others learn that.
+ */
 import { describe, expect, it } from 'vitest';
 import { born, init, invariants, learn, ownerOf, owns, split } from '../../src/protocol/split.ts';
 import type { Range } from '../../src/protocol/split.ts';
@@ -15,18 +17,18 @@ const halves = split(lower, { generation: 2, at: 'G', group: 3, members })!;
 const { child: last } = split(upper, { generation: 2, at: 'T', group: 4, members })!;
 
 describe('Split', () => {
-  it('gives each place to the parent or to the child, the one it is made at to the child', () => {
+  it('assigns each key hash to the parent or the child, and the split point to the child', () => {
     for (const place of ['', 'L', 'Lzzz', 'M', 'M0', 'z'])
       expect([owns(lower, place), owns(upper, place)]).toEqual([place < 'M', place >= 'M']);
   });
 
-  it('is made for one generation, at a place inside', () => {
+  it('requires the current generation and a split point inside the range', () => {
     expect(split(lower, { generation: 1, at: 'G', group: 3, members })).toBeUndefined();
     expect(split(lower, { generation: 2, at: 'M', group: 3, members })).toBeUndefined();
     expect(split(upper, { generation: 2, at: 'M', group: 3, members })).toBeUndefined();
   });
 
-  it('leads from each group to the next, so that every place is found', () => {
+  it('links each group to the next, so that every key hash can be found', () => {
     const { parent, child } = halves;
     expect(parent.child).toEqual({
       ...{ group: 3, from: 'G', until: 'M', generation: 3 },
@@ -36,7 +38,7 @@ describe('Split', () => {
     expect(upper.child).toBeNull();
   });
 
-  it('is read off what the group said before and after', () => {
+  it("derives the child from the parent's range before and after the split", () => {
     expect(born(whole, lower, 7)).toEqual({ ...upper, base: 7 });
     expect(born(lower, halves.parent, 9)).toEqual({ ...halves.child, base: 9 });
     expect(born(whole, halves.parent, 9)).toBeUndefined();
@@ -45,7 +47,7 @@ describe('Split', () => {
 });
 
 describe('Learn', () => {
-  it('ends with the same owners in whichever order the news come', () => {
+  it('converges on the same owners regardless of the order of updates', () => {
     const news = [lower, upper, halves.parent, halves.child, last];
     const orders = (all: readonly Range[]): Range[][] =>
       all.length === 0
@@ -59,13 +61,13 @@ describe('Learn', () => {
     }
   });
 
-  it('ends with one owner of each place, once all have been heard', () => {
+  it('yields exactly one owner for each key hash once all groups have reported', () => {
     expect(invariants.OneOwnerInv([upper, lower].reduce(learn, []))).toBe(true);
     expect(invariants.OneOwnerInv(learn([], upper))).toBe(false);
     expect(invariants.OneOwnerInv([whole, upper])).toBe(false);
   });
 
-  it('leaves places open that nobody has told of', () => {
+  it('leaves a key hash without an owner if no update covers it', () => {
     const known = learn([], halves.parent);
     expect(['A', 'H', 'M'].map((place) => ownerOf(known, place)?.group)).toEqual([1, 3, undefined]);
   });

@@ -28,11 +28,11 @@ const entry = { body: 'a', sum: 'a' };
 const kept = { first: 1, snapshot: 0, manifest: 0 };
 
 function stateOf(step: Step | undefined): State {
-  if (step === undefined) throw new Error('the step is enabled');
+  if (step === undefined) throw new Error('the step should be enabled');
   return step.state;
 }
 
-/** A log of `count` records written, of which `durable` are. */
+/** Returns a log with `count` written records, of which the first `durable` are synced. */
 function logOf(count: number, durable = count): State {
   let state = init();
   for (let i = 0; i < count; i += 1) {
@@ -56,7 +56,7 @@ describe('Submit', () => {
   it('keeps an entry in memory', () => {
     expect(submit(init(), { entry }, limits)?.state.pending).toEqual([entry]);
   });
-  it('is not enabled beyond pendingMax, or while the replica is down', () => {
+  it('is disabled beyond pendingMax, and while the replica is down', () => {
     const full = { ...init(), pending: [entry, entry, entry, entry] };
     expect(submit(full, { entry }, limits)).toBeUndefined();
     expect(submit(init(kept), { entry }, limits)).toBeUndefined();
@@ -64,19 +64,19 @@ describe('Submit', () => {
 });
 
 describe('Write', () => {
-  it('puts out a record that says how far the log is durable', () => {
+  it('outputs a record that says how far the log is durable', () => {
     const state = stateOf(submit(logOf(3, 2), { entry }, limits));
     expect(write(state, { sum: 'a' })?.outputs).toEqual([
       { kind: 'persist', record: { position: 4, body: 'a', sum: 'a', through: 2 } },
     ]);
   });
-  it('is not enabled for an entry whose checksum no longer fits', () => {
+  it('is disabled for an entry whose checksum no longer matches', () => {
     expect(write(stateOf(submit(init(), { entry }, limits)), { sum: 'b' })).toBeUndefined();
   });
 });
 
 describe('Refuse', () => {
-  it('stops the replica at a damaged entry, and at no other', () => {
+  it('stops the replica only if an entry is damaged', () => {
     const state = stateOf(submit(logOf(1), { entry }, limits));
     const step = refuse(state, { sum: 'b' });
     expect(step?.outputs).toEqual([{ kind: 'stop', position: 2 }]);
@@ -86,7 +86,7 @@ describe('Refuse', () => {
 });
 
 describe('Sync', () => {
-  it('never goes back, and never beyond what is written', () => {
+  it('never moves backwards, or beyond the written records', () => {
     const state = logOf(3, 2);
     expect(sync(state, { upTo: 3 })?.state.durable).toBe(3);
     expect(sync(state, { upTo: 2 })).toBeUndefined();
@@ -95,7 +95,7 @@ describe('Sync', () => {
 });
 
 describe('Acknowledge', () => {
-  it('replies up to what is durable, once', () => {
+  it('acknowledges the durable records, once', () => {
     const state = logOf(3, 2);
     expect(acknowledge(state, { acked: 1 })?.outputs).toEqual([{ kind: 'reply', upTo: 2 }]);
     expect(acknowledge(state, { acked: 2 })).toBeUndefined();
@@ -104,7 +104,7 @@ describe('Acknowledge', () => {
 
 describe('Recover', () => {
   const mode = (records: readonly ReadRecord[]) => recover(init(kept), { records })?.state;
-  it('counts and syncs what it read', () => {
+  it('counts and syncs the records that it read', () => {
     const step = recover(init(kept), { records: [read(1), read(2, { through: 1 })] });
     expect(step?.state).toMatchObject({ mode: 'up', known: 2, durable: 2 });
     expect(step?.outputs).toEqual([{ kind: 'rewrite', last: 2 }]);
@@ -115,11 +115,11 @@ describe('Recover', () => {
       known: 1,
     });
   });
-  it('calls a bad record corrupt if a later valid one says it was durable', () => {
+  it('classifies a bad record as corrupt if a later valid one says that it was durable', () => {
     const records = [read(1), read(2, { valid: false }), read(3, { through: 2 })];
     expect(mode(records)).toMatchObject({ mode: 'quarantined', reason: 'corrupt' });
   });
-  it('calls it torn if none says so', () => {
+  it('classifies a bad record as torn if no later one says that it was durable', () => {
     const records = [read(1), read(2, { valid: false }), read(3, { through: 1 })];
     expect(mode(records)).toMatchObject({ mode: 'quarantined', reason: 'torn' });
     expect(mode([read(1, { valid: false })])).toMatchObject({ reason: 'torn' });
@@ -130,22 +130,25 @@ describe('Repair', () => {
   const constants = { PositionMax: 3, SegmentSize: 3, PendingMax: 1, CrashMax: 1, FlipMax: 1 };
   const take = (action: string, world: World) =>
     wal.actions[action]?.(world, {}, undefined, constants) as World | undefined;
-  /** A log whose second record is bad; the third says that the log was durable up to `through`. */
+  /**
+   * Recovers and repairs a log whose second record is bad. The third record says that the log was
+   * durable up to `through`.
+   */
   const repaired = (through: number, acked: number): World | undefined => {
     const record = { body: 'right', sum: 'right', through: 0, whole: true };
     const file = [record, { ...record, body: 'wrong' }, { ...record, through }];
     const down = { ...(wal.init(constants) as World), log: init(kept), file, acked };
     return take('Repair', take('Recover', down)!);
   };
-  it('replaces a corrupt record in place, and keeps what follows', () => {
+  it('replaces a corrupt record in place, and keeps the records after it', () => {
     const world = repaired(2, 2);
     expect(world?.log).toMatchObject({ mode: 'up', reason: 'none', known: 3, durable: 3 });
     expect(world?.file.map(({ body }) => body)).toEqual(['right', 'right', 'right']);
   });
-  it('ends at what was acknowledged if the tail is torn', () => {
+  it('ends the log at the last acknowledged record if the tail is torn', () => {
     expect([repaired(1, 2)?.log.known, repaired(1, 0)?.log.known]).toEqual([2, 1]);
   });
-  it('keeps only what was acknowledged if the peers lack a corrupt record', () => {
+  it('keeps only the acknowledged records if the peers lack a copy of a corrupt one', () => {
     expect([repaired(2, 1)?.log.known, repaired(2, 0)?.log.known]).toEqual([1, 0]);
   });
   it('is only enabled in quarantine', () => {
@@ -159,7 +162,7 @@ describe('Upload', () => {
     expect(step?.outputs).toEqual([{ kind: 'upload', range: segment }]);
     expect(upload(logOf(3), { range: segment, acked: 1 })).toBeUndefined();
   });
-  it('copies no segment that is listed, or that has left the log', () => {
+  it('skips a segment that is already in the manifest or was truncated', () => {
     for (const moved of [{ manifest: 2 }, { first: 2 }])
       expect(upload({ ...logOf(3), ...moved }, { range: segment, acked: 2 })).toBeUndefined();
   });
@@ -187,7 +190,7 @@ describe('schedules beyond the bounds of the models', () => {
   const actions = Object.keys(wal.actions);
   const step = fc.tuple(fc.constantFrom(...actions), fc.nat(8), fc.nat(1_000));
 
-  /** One step of the schedule, where it is enabled. */
+  /** Takes one step of the schedule if it is enabled. */
   function next(world: World, [action, at, pick]: [string, number, number]): World {
     const args = { s: (at % 3) + 1, p: at + 1 };
     const found = wal.actions[action]?.(world, args, undefined, constants);
@@ -207,7 +210,7 @@ describe('schedules beyond the bounds of the models', () => {
     expect(world.log.known).toBe(lastOf(world));
   }
 
-  it('keeps what was acknowledged, through crashes and damage', () => {
+  it('preserve acknowledged records through crashes and damage', () => {
     const crashed = { up: 0, quarantined: 0, down: 0 };
     fc.assert(
       fc.property(fc.array(step, { minLength: 40, maxLength: 120 }), (schedule) => {

@@ -1,4 +1,4 @@
-/** The actions of src/protocol/membership/change.ts: where each is enabled, where not, what it does. */
+/** Unit tests of src/protocol/membership/change.ts: the guard and the effect of each action. */
 import { describe, expect, it } from 'vitest';
 import { announce, install, reconfigure } from '../../../src/protocol/membership/change.ts';
 import { init } from '../../../src/protocol/membership/state.ts';
@@ -30,7 +30,7 @@ const change = {
 };
 
 describe('Reconfigure', () => {
-  it('is refused if it gives one zone a quorum, unless a zone has one already', () => {
+  it('is disabled if it gives one zone a quorum, unless a zone has one already', () => {
     const isTaken = (zones: Record<string, string>): boolean =>
       reconfigure(leader([]), { ...change, zoneOf: (id) => zones[id]! }) !== undefined;
     expect(isTaken({ a: 'z1', b: 'z2', c: 'z3', d: 'z1' })).toBe(false);
@@ -45,34 +45,34 @@ describe('Reconfigure', () => {
     const message = { type: 'accept', ballot: b11, slot: 2, command: swap };
     expect(step.outputs).toEqual([{ kind: 'persist' }, { kind: 'send', to: ['b', 'c'], message }]);
   });
-  it('is refused to one that does not lead, or has promised another ballot', () => {
+  it('is disabled on a replica that is not the leader, or has promised another ballot', () => {
     expect(reconfigure(member('a'), change)).toBeUndefined();
     expect(reconfigure(leader([], { promised: b12 }), change)).toBeUndefined();
   });
-  it('is refused while an older lease may hold, without the own lease, and before the barrier', () => {
+  it('is disabled while an older lease may be valid, without a lease, and before the barrier commits', () => {
     const waits = [{ ballot: b12, untilMs: 500 }];
     expect(reconfigure(leader([], { waits }), change)).toBeUndefined();
     expect(reconfigure(leader([], { waits }), { ...change, nowMs: 500 })).toBeDefined();
     expect(reconfigure(leader([], { held: { a: 2_000 } }), change)).toBeUndefined();
     expect(reconfigure(leader([write('x')], { barrier: 1 }), change)).toBeUndefined();
   });
-  it('is refused to the second of two healers, in this epoch and in the next', () => {
+  it('is disabled for the second of two concurrent changes, in this epoch and in the next', () => {
     expect(reconfigure(leader([swap]), change)).toBeUndefined();
     expect(reconfigure(leader([], { epoch: 2 }), change)).toBeUndefined();
   });
 });
 
 describe('Announce', () => {
-  it('tells the members of the epoch how it began, and the log that one of them lacks', () => {
+  it("sends the members the epoch's configuration and the log entries that one of them lacks", () => {
     const [message] = sent(done(announce(successor('b'), { start: 1 })));
     expect(message).toEqual({ type: 'epoch', ...next, start: 1, entries: [swap] });
   });
-  it('tells nothing of what came after the epoch began', () => {
+  it('omits the entries after the start of the epoch', () => {
     const log = successor('b').log.append(write('y'));
     const [message] = sent(done(announce(successor('b', { log }), { start: 0 })));
     expect(message).toMatchObject({ entries: [write('x'), swap] });
   });
-  it('is refused in the first epoch, and past the change', () => {
+  it('is disabled in the first epoch, and for a start beyond the change', () => {
     expect(announce(member('b'), { start: 0 })).toBeUndefined();
     expect(announce(successor('b'), { start: 3 })).toBeUndefined();
   });
@@ -83,7 +83,7 @@ describe('Install', () => {
   const tail: EpochMessage = { type: 'epoch', ...next, start: 1, entries: [swap] };
   const waiting = [{ call: 'c', slot: 1, ok: true, value: null }];
 
-  it('makes a new member of one that holds the whole chosen log', () => {
+  it('makes a replica a member once it holds the whole chosen log', () => {
     const step = done(install(init(identity('d')), { message: whole }));
     expect(step.state).toMatchObject({ epoch: 2, opened: 2, commit: 2, phase: 'follower' });
     expect(step.state.promised).toEqual({ epoch: 2, round: 0, replica: '' });
@@ -91,23 +91,23 @@ describe('Install', () => {
     const commands = [write('x'), swap];
     expect(step.outputs).toEqual([{ kind: 'apply', first: 1, commands }, { kind: 'persist' }]);
   });
-  it('is durable whole or not at all', () => {
+  it('becomes durable atomically', () => {
     const step = done(install(init(identity('d')), { message: whole }));
     expect(durable(step.state)).toMatchObject({ promised: { epoch: 0 }, log: { length: 0 } });
     const after = done(persisted(step.state, { writes: 1 }) as typeof step);
     expect(durable(after.state)).toMatchObject({ promised: { epoch: 2 }, log: { length: 2 } });
   });
-  it('is refused to a member that does not hold what the copy leaves out', () => {
+  it('is disabled on a replica that does not know the omitted entries to be chosen', () => {
     expect(install(init(identity('d')), { message: tail })).toBeUndefined();
     expect(install(member('b', [write('x')]), { message: tail })).toBeUndefined();
     const knows = member('b', [write('x')], { commit: 1 });
     expect(done(install(knows, { message: tail })).state.log.slice(1)).toEqual([write('x'), swap]);
   });
-  it('is refused to one that is no member, and in the same epoch or a later one', () => {
+  it('is disabled on a non-member, and in the same or a later epoch', () => {
     expect(install(member('c', [], { commit: 0 }), { message: whole })).toBeUndefined();
     expect(install(successor('b'), { message: whole })).toBeUndefined();
   });
-  it('ends the leadership of one that was deposed, and forgets the grants of the old epoch', () => {
+  it('makes a deposed leader step down, and discards the grants of the old epoch', () => {
     const grants = [{ ballot: b11, untilMs: 900 }];
     const step = done(install(leader([write('y')], { waiting, grants }), { message: whole }));
     expect(step.state).toMatchObject({ phase: 'follower', grants: [], waiting: [] });

@@ -1,4 +1,6 @@
-/** The actions of src/protocol/membership/epoch.ts: what the epoch adds to Replication's guards. */
+/**
+ * Unit tests of src/protocol/membership/epoch.ts, which adds epoch checks to Replication's guards.
+ */
 import { describe, expect, it } from 'vitest';
 import * as epoch from '../../../src/protocol/membership/epoch.ts';
 import type { State } from '../../../src/protocol/membership/state.ts';
@@ -24,11 +26,11 @@ const outsider = (): State => {
 };
 
 describe('StartElection', () => {
-  it('asks the members of its own epoch', () => {
+  it("starts a campaign in the replica's own epoch", () => {
     const step = done(epoch.startElection(successor('a'), { ballot: b21 }));
     expect(step.state).toMatchObject({ phase: 'candidate', promised: b21, epoch: 2, opened: 2 });
   });
-  it('is refused in another epoch, and to a log replica', () => {
+  it('is disabled in another epoch, and on a log replica', () => {
     expect(epoch.startElection(member('a'), { ballot: b21 })).toBeUndefined();
     expect(epoch.startElection(successor('b'), { ballot: b12 })).toBeUndefined();
     const ballot = { epoch: 2, round: 2, replica: 'd' };
@@ -41,7 +43,7 @@ describe('Promise', () => {
   it('answers a candidate of its epoch', () => {
     expect(epoch.promise(successor('b'), { message, nowMs: 0 })?.state.promised).toEqual(b21);
   });
-  it('is refused before the epoch is entered, after it was left, and to one left out', () => {
+  it('is disabled before entering the epoch, after leaving it, and on a removed member', () => {
     expect(epoch.promise(member('b'), { message, nowMs: 0 })).toBeUndefined();
     const old = { ...message, ballot: b12 };
     expect(epoch.promise(successor('a'), { message: old, nowMs: 0 })).toBeUndefined();
@@ -52,13 +54,13 @@ describe('Promise', () => {
 describe('ReceivePromise', () => {
   const vote = { type: 'promise', from: 'c', logBallot: b11, start: 0, grants: [] } as const;
   const candidate = member('b', [], { promised: b12, phase: 'candidate', ballot: b12 });
-  it('puts nothing after an inherited stop sign, which is the barrier itself', () => {
+  it('appends nothing after an inherited stop sign, which serves as the barrier', () => {
     const message = { ...vote, ballot: b12, entries: [write('x'), swap] };
     const { state } = done(epoch.receivePromise(candidate, { message, nowMs: 0 }));
     expect(state.log.slice(1)).toEqual([write('x'), swap]);
     expect(state).toMatchObject({ phase: 'leader', barrier: 2 });
   });
-  it('adds a no-op to a log without one, and after the change that began the epoch', () => {
+  it('appends a no-op if the log has no stop sign, or only the one that began the epoch', () => {
     const message = { ...vote, ballot: b12, entries: [write('x')] };
     const { state } = done(epoch.receivePromise(candidate, { message, nowMs: 0 }));
     expect(state.log.slice(1)).toEqual([write('x'), noop]);
@@ -67,7 +69,7 @@ describe('ReceivePromise', () => {
     const args = { message: { ...second, start: 2 }, nowMs: 0 };
     expect(done(epoch.receivePromise(later, args)).state.log.slice(3)).toEqual([noop]);
   });
-  it('is refused to one that wants nothing', () => {
+  it('is disabled on a replica that is not a candidate', () => {
     const message = { ...vote, ballot: b12, entries: [] };
     expect(epoch.receivePromise(member('b'), { message, nowMs: 0 })).toBeUndefined();
   });
@@ -75,11 +77,11 @@ describe('ReceivePromise', () => {
 
 describe('Join', () => {
   const message = { type: 'join', ballot: b21, to: 'b', start: 2, entries: [noop] } as const;
-  it('takes over the log of a leader of its epoch', () => {
+  it('adopts the log of a leader of its epoch', () => {
     const step = done(epoch.join(successor('b', { promised: b21 }), { message }));
     expect(step.state.log.length).toBe(3);
   });
-  it('is refused in another epoch', () => {
+  it('is disabled in another epoch', () => {
     expect(epoch.join(member('b', [], { promised: b21, commit: 2 }), { message })).toBeUndefined();
   });
 });
@@ -87,23 +89,23 @@ describe('Join', () => {
 describe('Put', () => {
   const known = { slotOf: () => undefined, forgotten: 0 };
   const args = { call: 'c', key: 'k', value: 'v', applied, known };
-  it('is taken in an open epoch, the first entry of one included', () => {
+  it('is enabled in an open epoch, including for its first entry', () => {
     expect(epoch.put(leader(), args)?.state.log.length).toBe(1);
     const leading = { phase: 'leader', ballot: b21, promised: b21 } as const;
     expect(epoch.put(successor('a', leading), args)?.state.log.length).toBe(3);
   });
-  it('is refused after the stop sign', () => {
+  it('is disabled after the stop sign', () => {
     expect(epoch.put(leader([swap]), args)).toBeUndefined();
   });
 });
 
 describe('Accept', () => {
   const message = { type: 'accept', ballot: b21, slot: 3, command: noop } as const;
-  it('takes the next slot of a ballot of its epoch', () => {
+  it('accepts the next slot from a ballot of its epoch', () => {
     const joined = successor('b', { promised: b21, logBallot: b21 });
     expect(epoch.accept(joined, { message })?.state.log.length).toBe(3);
   });
-  it('is refused in another epoch', () => {
+  it('is disabled in another epoch', () => {
     const old = member('b', [write('x'), swap], { promised: b21, logBallot: b21 });
     expect(epoch.accept(old, { message })).toBeUndefined();
   });
@@ -111,11 +113,11 @@ describe('Accept', () => {
 
 describe('ReceiveAccepted', () => {
   const message = { type: 'accepted', ballot: b11, from: 'b', length: 1 } as const;
-  it('counts what a member holds, in the epoch it leads', () => {
+  it("records a member's log length in the epoch that it leads", () => {
     const { state } = done(epoch.receiveAccepted(leader([write('x')]), { message }));
     expect(state).toMatchObject({ acked: { b: 1 }, epoch: 1 });
   });
-  it('is refused to one that has entered the next epoch', () => {
+  it('is disabled on a replica that has entered the next epoch', () => {
     expect(epoch.receiveAccepted(successor('a'), { message })).toBeUndefined();
   });
 });
@@ -123,7 +125,7 @@ describe('ReceiveAccepted', () => {
 describe('Commit', () => {
   const waits = [{ ballot: b12, untilMs: 500 }];
   const acked = { b: 2 };
-  it('ends the epoch with the stop sign: the leader answers, and enters the next as a follower', () => {
+  it('ends the epoch at the stop sign: the leader replies, and enters the next epoch as a follower', () => {
     const waiting = [{ call: 'x', slot: 1, ok: true, value: null }];
     const grants = [{ ballot: b11, untilMs: 900 }];
     const state = leader([write('x'), swap], { acked, waiting, grants });
@@ -133,7 +135,7 @@ describe('Commit', () => {
     expect(replies(step)).toEqual([['x', 'ok']]);
     expect(sent(step)).toEqual([{ type: 'commit', ballot: b11, slot: 2 }]);
   });
-  it('waits for older leases in an open epoch, and not for one that ends', () => {
+  it('waits for older leases in an open epoch, but not to commit a stop sign', () => {
     const open = leader([write('x')], { acked: { b: 1 }, waits });
     expect(epoch.commit(open, { nowMs: 499 })).toBeUndefined();
     expect(epoch.commit(open, { nowMs: 500 })?.state.commit).toBe(1);
@@ -149,40 +151,40 @@ describe('Commit', () => {
 
 describe('LearnCommit', () => {
   const message = { type: 'commit', ballot: b11, slot: 2 } as const;
-  it('enters the next epoch with the stop sign, also one that it leaves out', () => {
+  it('enters the next epoch at the stop sign, even on a member that the change removes', () => {
     for (const id of ['b', 'c']) {
       const state = member(id, [write('x'), swap]);
       const step = done(epoch.learnCommit(state, { message }));
       expect(step.state).toMatchObject({ epoch: 2, opened: 2, promised: { epoch: 2, round: 0 } });
     }
   });
-  it('learns a slot before it and stays', () => {
+  it('stays in the epoch if the slot is before the stop sign', () => {
     const args = { message: { ...message, slot: 1 } };
     const step = done(epoch.learnCommit(member('b', [write('x'), swap]), args));
     expect(step.state).toMatchObject({ epoch: 1, commit: 1 });
   });
-  it('is refused in another epoch', () => {
+  it('is disabled in another epoch', () => {
     expect(epoch.learnCommit(successor('b', { commit: 0 }), { message })).toBeUndefined();
   });
 });
 
 describe('Renew', () => {
-  it('asks for the lease of a ballot of its epoch', () => {
+  it('requests a lease for a ballot of its epoch', () => {
     const step = done(epoch.renew(leader([], { held: {} }), { nowMs: 0 }));
     expect(step.state).toMatchObject({ held: { a: 2_000 }, epoch: 1 });
   });
-  it('is refused to a follower', () => {
+  it('is disabled on a follower', () => {
     expect(epoch.renew(successor('a'), { nowMs: 0 })).toBeUndefined();
   });
 });
 
 describe('Grant', () => {
   const message = { type: 'renew', ballot: b21, sentAtMs: 0 } as const;
-  it('grants to the ballot it has promised', () => {
+  it('grants a lease to the ballot that it has promised', () => {
     const step = done(epoch.grant(successor('b', { promised: b21 }), { message, nowMs: 0 }));
     expect(step.state.grants).toEqual([{ ballot: b21, untilMs: 2_100 }]);
   });
-  it('is refused in another epoch', () => {
+  it('is disabled in another epoch', () => {
     const args = { message, nowMs: 0 };
     expect(epoch.grant(member('b', [], { promised: b21 }), args)).toBeUndefined();
   });
@@ -194,7 +196,7 @@ describe('ReceiveGrant', () => {
     const { state } = done(epoch.receiveGrant(leader(), { message, nowMs: 0 }));
     expect(state.held['c']).toBe(2_000);
   });
-  it('is refused to one that has entered the next epoch', () => {
+  it('is disabled on a replica that has entered the next epoch', () => {
     expect(epoch.receiveGrant(successor('a'), { message, nowMs: 0 })).toBeUndefined();
   });
 });
@@ -204,7 +206,7 @@ describe('StrongRead', () => {
   it('is answered by the serving leader', () => {
     expect(replies(done(epoch.strongRead(leader(), args)))).toEqual([['r', 'ok']]);
   });
-  it('is refused once the leader has proposed or inherited the end of its epoch', () => {
+  it('is disabled once the leader has proposed or inherited the end of its epoch', () => {
     const log = CommandLog.of([swap]);
     expect(epoch.strongRead(leader([], { log }), args)).toBeUndefined();
     expect(epoch.strongRead(leader([], { log, commit: 1 }), args)).toBeUndefined();

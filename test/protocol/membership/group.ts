@@ -1,4 +1,4 @@
-/** Members of a group in given states, for the tests of each action. */
+/** Fixtures for the membership tests: replicas of one group in various states. */
 import { init } from '../../../src/protocol/membership/state.ts';
 import type { Configuration, State, Step } from '../../../src/protocol/membership/state.ts';
 import type { Ballot } from '../../../src/protocol/replication/ballot.ts';
@@ -10,7 +10,7 @@ export const first: Configuration = {
   members: ['a', 'b', 'c'],
   storage: ['a', 'b', 'c'],
 };
-/** The change that ends the first epoch: log replica d for c. */
+/** The change that ends the first epoch. It replaces c with the log replica d. */
 export const swap = {
   kind: 'reconfigure',
   epoch: 1,
@@ -35,7 +35,7 @@ export function member(
   return { ...init(identity(id), first), ...joined, ...changed };
 }
 
-/** a leads the first epoch with the lease in hand at time 0. */
+/** Replica a as the leader of the first epoch, with a valid lease at time 0. */
 export function leader(commands: readonly Command[] = [], changed: Partial<State> = {}): State {
   const held = { a: 2_000, b: 2_000 };
   return { ...member('a', commands), phase: 'leader', ballot: b11, held, ...changed };

@@ -1,7 +1,7 @@
 /**
- * The code of src/protocol/membership beyond the models' bounds: random schedules in
- * which every member is replaced, with loss, duplication, reordering, crashes and
- * time; every invariant after every step. A failure prints the seed.
+ * Tests src/protocol/membership beyond the models' bounds, on random schedules in which every
+ * member is replaced. They include message loss, duplication and reordering, crashes and time.
+ * Every invariant is checked after every step, and a failure prints the seed.
  *
  * The long tier (BISIM_LONG=1) runs 20,000 schedules (5 CPU minutes).
  */
@@ -30,7 +30,7 @@ const bounds: fc.Arbitrary<Bounds> = fc.record({
 const seed = Number(process.env['SEED'] ?? (isLong ? Math.floor(Math.random() * 2 ** 31) : 1));
 
 describe('random schedules', () => {
-  it('keep every invariant while all members are replaced', { timeout: 1_800_000 }, () => {
+  it('preserve every invariant while all members are replaced', { timeout: 1_800_000 }, () => {
     const taken = new Map<string, number>();
     const reached = new Map<number, number>();
     fc.assert(
@@ -52,7 +52,7 @@ describe('random schedules', () => {
 const steady = { atomicFsync: true, logReplicaEvery: 99 };
 
 describe('the invariants', () => {
-  it('catch a member that drops slots which another has not kept', () => {
+  it('catch a member that truncates slots that another has not persisted', () => {
     const greedy = (world: World, args: Readonly<Record<string, unknown>>) => {
       const r = args['r'] as string;
       const through = keptOf(world, r);

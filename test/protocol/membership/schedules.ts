@@ -1,7 +1,7 @@
 /**
- * Random schedules of a group whose members all are replaced one by one, beyond the
- * models' bounds: more epochs, ballots, writes and crashes. The network loses (never
- * delivers), repeats and reorders messages, since it is a set.
+ * Random schedules of a group whose members are all replaced one by one, with more epochs, ballots,
+ * writes and crashes than the models allow. The network is a set, so messages can be lost,
+ * duplicated and reordered.
  */
 import type { TlaValue } from '../../../conformance/value/value.ts';
 import { invariants } from '../../../src/protocol/membership/invariants.ts';
@@ -19,16 +19,18 @@ export interface Bounds {
   readonly crashes: number;
   readonly lease: number;
   readonly atomicFsync: boolean;
-  /** Logs are truncated, and new members copy what is left of them. */
+  /** Whether logs are truncated, so that new members copy only the remainder. */
   readonly truncation: boolean;
-  /** Every so manieth replica keeps the log alone. */
+  /** Every nth replica is a log replica. */
   readonly logReplicaEvery: number;
 }
 
 const names = (letter: string, count: number): string[] =>
   Array.from({ length: count }, (_, i) => `${letter}${i + 1}`);
 
-/** Epoch e has the members r(e), r(e + 1), r(e + 2): each change takes the oldest's place. */
+/**
+ * Epoch e has the members r(e), r(e + 1) and r(e + 2), so each change replaces the oldest member.
+ */
 export function modelOfBounds(bounds: Bounds): Model {
   const replicas = names('r', bounds.changes + 3);
   const storage = replicas.filter((_, i) => (i + 1) % bounds.logReplicaEvery !== 0);
@@ -63,7 +65,7 @@ export function modelOfBounds(bounds: Bounds): Model {
   };
 }
 
-/** How often each action is tried, against the others. */
+/** The relative frequency with which each action is tried. */
 const weights: Readonly<Record<string, number>> = {
   Reconfigure: 2,
   Announce: 3,
@@ -104,7 +106,7 @@ const tryAtMost = 12;
 
 type Act = (world: World, args: Readonly<Record<string, TlaValue>>, choice: unknown) => unknown;
 
-/** Actions that stand in for the binding's, to plant a bug. */
+/** Actions that replace those of the binding, to seed a bug. */
 export type Planted = Readonly<Record<string, Act>>;
 
 function attempt(
@@ -141,7 +143,7 @@ function attempt(
   return undefined;
 }
 
-/** An fsync has finished for the oldest of a replica's writes; the spec's are durable at once. */
+/** Completes an fsync of a replica's oldest writes. In the spec, writes are durable at once. */
 const persist: Act = (world, args) =>
   perform(world, args['r'] as string, (state) => {
     const { length } = state.unsynced;
@@ -162,11 +164,11 @@ export function observed(world: World): Observed {
 export interface Outcome {
   readonly world: World;
   readonly steps: readonly string[];
-  /** The invariant that broke. */
+  /** The invariant that was violated, if any. */
   readonly broken?: string;
 }
 
-/** Runs one schedule of so many tries, checking every invariant after each step. */
+/** Runs one schedule of `tries` attempted steps, and checks every invariant after each step. */
 export function runSchedule(
   bounds: Bounds,
   seed: number,
@@ -194,7 +196,7 @@ export function runSchedule(
   return { world, steps };
 }
 
-/** Without leases nobody serves. */
+/** These invariants apply only with leases, because no leader serves without one. */
 const timed = new Set(['OneServingLeaderInv', 'FreshLeaderInv']);
 
 function isPrefix(before: World, after: World): boolean {
