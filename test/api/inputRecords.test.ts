@@ -38,7 +38,7 @@ it('reads CSV with quotes, gives keys their types, and leaves out what is empty'
   expect(await recordsOf(byBytes(text), csv)).toEqual([
     [2, { Item: { k: { N: '1' }, ['__proto__']: { S: 'a,"b"\nc' } } }],
     [4, { Item: { k: { N: '2' } } }],
-    [5, 'it has 1 columns, the header 2'],
+    [5, 'it has 1 columns, but the header has 2'],
     [6, saying('not closed')],
   ]);
 });
@@ -68,7 +68,7 @@ it.each([
   ['2,"27 screen', saying('not closed')],
   ['2,"27" screen', saying('not closed')],
   ['2,Caf\xe9', saying('not valid UTF-8')],
-  ['2,a,b', 'it has 3 columns, the header 2'],
+  ['2,a,b', 'it has 3 columns, but the header has 2'],
 ])('loses no other row to %j', async (odd, result) => {
   const bytes = Buffer.from(`k,v\n1,"a\r\nb"\n${odd}\n3,c\n4,"d"\n`, 'latin1');
   expect(await recordsOf([bytes], csv)).toEqual([

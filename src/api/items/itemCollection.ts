@@ -1,6 +1,6 @@
 /**
- * What is told of an item collection: all items of one partition key, in a table that has local indexes.
- * What must hold: AWS tells only of such tables, and only where it is asked to.
+ * Item collection metrics. An item collection is all items with one partition key, in a table that
+ * has local indexes. Like AWS, triad reports metrics only for such tables, and only on request.
  */
 import { attributesJson } from '../../item/json.ts';
 import type { Attributes } from '../../item/value.ts';
@@ -11,7 +11,10 @@ import type { Table } from '../table/table.ts';
 export const wantsCollection = (given: Parameters): boolean =>
   given.text('ReturnItemCollectionMetrics') === 'SIZE';
 
-/** Undefined: the table has none. Their size is not counted: none is refused for it. */
+/**
+ * Returns undefined if the table has no local indexes. Collection sizes are not tracked, so the
+ * estimate is constant and no write is rejected for exceeding the size limit.
+ */
 export function collectionOf({ local, partition }: Table, item: Attributes): Json | undefined {
   if (local === undefined) return undefined;
   const key = new Map([[partition.name, item.get(partition.name)!]]);
@@ -19,14 +22,14 @@ export function collectionOf({ local, partition }: Table, item: Attributes): Jso
 }
 
 interface Collected {
-  /** Of the table, as the request has it. */
+  /** The table name as written in the request. */
   readonly name: string;
   readonly table: Table;
-  /** The item, or its key. */
+  /** The item or its key. */
   readonly attributes: Attributes;
 }
 
-/** By the names of their tables, each collection once. */
+/** Groups the metrics by table name, listing each collection once. */
 export function collectionsOf(writes: readonly Collected[]): Json {
   const told = new Map<string, Map<string, Json>>();
   for (const { name, table, attributes } of writes) {

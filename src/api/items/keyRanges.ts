@@ -9,7 +9,9 @@ import { checkKeyValue } from '../table/itemKeys.ts';
 import type { Part } from './itemsRead.ts';
 import type { Place, Source, Texts } from './readSource.ts';
 
-/** The beginning and the end of a range of sort keys; undefined: the partition's own. */
+/**
+ * Returns the start and end of a range of sort keys. Undefined means the bound of the partition.
+ */
 function bounds(
   { op, values: [one, two] }: SortRange,
   { begin, after, open }: Texts,
@@ -36,7 +38,10 @@ function bounds(
 const opened = (text: string | undefined, open: Texts['open']): string | undefined =>
   text === undefined ? undefined : open(text);
 
-/** No prefix ends with the last character of ASCII. */
+/**
+ * The exclusive upper bound of the keys with this prefix. It always exists, because no prefix ends
+ * with the last ASCII character.
+ */
 const endOf = (prefix: string): string => endOfBeginning({ type: 'S', value: prefix })!;
 
 export const intersection = (a: Part, b: Part): Part => ({

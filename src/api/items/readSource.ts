@@ -1,6 +1,8 @@
 /**
- * What Query and Scan read: a table, or one of its indexes. What must hold: an item has one place
- * there, which follows from its keys alone, so that a reader can go on from any.
+ * The source that Query and Scan read from: a table, or one of its indexes.
+ *
+ * Invariant: an item has one position in the source, determined by its keys alone, so a read can
+ * resume after any item.
  */
 import { attributesIn } from '../../item/expressions/attributesIn.ts';
 import { emptyKey } from '../../item/indexChecks.ts';
@@ -27,10 +29,13 @@ import { keyAttributes, keyOfItem, notOfSchema, partitionOf } from '../table/ite
 import type { Part, ReadParameters, Sight } from './itemsRead.ts';
 import type { Index, KeyAttribute, Table } from '../table/table.ts';
 
-/** How texts of sort keys stand there. */
+/** How a source encodes a sort key value within its stored keys. */
 export interface Texts {
+  /** The inclusive lower bound of the keys with this value. */
   readonly begin: (text: string) => string;
+  /** The exclusive upper bound of the keys with this value. */
   readonly after: (text: string) => string;
+  /** The common prefix of the keys whose value starts with this text. */
   readonly open: (text: string) => string;
 }
 
@@ -38,9 +43,10 @@ const same = (text: string): string => text;
 const ofTable: Texts = { begin: same, after: (text) => `${text}\u0000`, open: same };
 const ofIndex: Texts = { begin: ended, after: afterEnded, open: escaped };
 
+/** A stored key or key prefix, and the group that stores it. */
 export interface Place {
   readonly text: string;
-  /** Undefined: whoever has the place now. */
+  /** Undefined means whichever group currently owns the key hash. */
   readonly group: number | undefined;
 }
 
@@ -76,23 +82,23 @@ export class Source {
       throw validation(`Cannot read from backfilling global secondary index: ${name}`);
   }
 
-  /** Those of these attributes that an index does not have. */
+  /** Returns the attributes among `names` that the index does not project. */
   #missing(names: readonly unknown[]): readonly string[] {
     const held = this.#index && heldNames(this.#table, this.#index);
     if (held === undefined) return [];
     return [...new Set(names.map(String))].filter((name) => !held.includes(name));
   }
 
-  /** Throws where an index cannot give what is asked for. */
-  check(asked: Asked, shown: Sight): void {
-    if (this.#isGlobal) this.#checkGlobal(asked, shown);
+  /** Throws if the index cannot serve the request. */
+  check(asked: Asked, selection: Sight): void {
+    if (this.#isGlobal) this.#checkGlobal(asked, selection);
   }
 
   /** Only reads by key reject such a filter. A scan treats unprojected attributes as missing. */
-  checkFilter(asked: Asked, shown: Sight): void {
-    const { filter } = shown;
+  checkFilter(asked: Asked, selection: Sight): void {
+    const { filter } = selection;
     const missing = filter === undefined ? [] : this.#missing(attributesIn(filter));
-    if (missing.length > 0 && !this.needsItems(asked, shown))
+    if (missing.length > 0 && !this.needsItems(asked, selection))
       throw invalidValues(
         `Secondary index ${this.#index!.name} does not project one or more filter attributes: [${missing.join(', ')}]`,
       );
@@ -117,7 +123,7 @@ export class Source {
       );
   }
 
-  /** An index has its own words for it. */
+  /** Rejects an empty index key. DynamoDB uses a different message than for a table key. */
   refuseEmpty(key: KeyAttribute, { value }: KeyValue): void {
     if (this.#index !== undefined && value === '') throw emptyKey(this.#index, key);
   }
@@ -136,24 +142,32 @@ export class Source {
     return this.#index === undefined ? ofTable : ofIndex;
   }
 
-  /** Whose capacity is read: that of a local index is its table's. */
+  /**
+   * The table or global index that is charged for the read. A local index uses its table's
+   * capacity.
+   */
   get payer(): { readonly table: Table; readonly index: Index | undefined } {
     return { table: this.#table, index: this.#isGlobal ? this.#index : undefined };
   }
 
-  /** What the keys of all that it has begin with. */
+  /** The common prefix of all stored keys of this source. */
   get prefix(): string {
     return itemMark + (this.#index ?? this.#table).id;
   }
 
-  /** All that it has between two places: of a table without groups for itself, group by group. */
+  /**
+   * The ranges between two key hashes. A table without dedicated groups has one range per shared
+   * group.
+   */
   between(items: ItemClient, from: string, until: string | undefined): readonly Part[] {
     const range = { from: this.prefix + from, until: this.prefix + (until ?? afterPlaces) };
     const { id } = this.#table;
     return items.isPlaced(id) ? [range] : items.groupsOf(id).map((group) => ({ group, ...range }));
   }
 
-  /** The same of one partition, and the group where that stands. `key`: the values of its attributes. */
+  /**
+   * Returns the key prefix and the group of one partition. `key` holds the partition key values.
+   */
   partition(items: ItemClient, key: readonly KeyValue[]): Place {
     const text = partitionPrefix((this.#index ?? this.#table).id, partitionText(key));
     return {
@@ -162,7 +176,7 @@ export class Source {
     };
   }
 
-  /** All that one partition has. */
+  /** The range that covers one whole partition. */
   whole(items: ItemClient, key: readonly KeyValue[]): Part {
     const { text, group } = this.partition(items, key);
     const hasOneItem = this.#index === undefined && this.#table.sort === undefined;
@@ -200,20 +214,23 @@ export class Source {
     return new Set([...keyAttributes(this.#table), ...this.keys].map(({ name }) => name));
   }
 
-  /** What a reader goes on from after this item. */
+  /** The `LastEvaluatedKey` with which a client resumes after this item. */
   keyOf(item: Attributes): Attributes {
     const names = [...this.#keyNames()];
     return new Map(names.map((name): [string, Value] => [name, item.get(name)!]));
   }
 
-  /** Whether more of each item is asked for than a local index has of it. */
+  /** Whether the request needs attributes that the local index does not project. */
   needsItems({ select }: Pick<Asked, 'select'>, { paths = [] }: Sight): boolean {
     if (this.#index === undefined || this.#isGlobal) return false;
     const isWhole = select === 'ALL_ATTRIBUTES' && this.#index.projection !== 'ALL';
     return isWhole || this.#missing(paths.map(([first]) => first)).length > 0;
   }
 
-  /** As what was read consumed them: an index has units of its own. `fetched`: of the items beside it. */
+  /**
+   * Attributes consumed capacity to the table or the index. `read` is the units for the range, and
+   * `fetched` the units for items fetched from the table.
+   */
   units(read: number, fetched: number): Units {
     if (this.#index === undefined) return read;
     const [own, none] = [new Map([[this.#index.name, read]]), new Map<string, number>()];
@@ -223,7 +240,7 @@ export class Source {
     };
   }
 
-  /** What an index has of an item. */
+  /** Returns the attributes of an item that this source projects. */
   held(item: Attributes): Attributes {
     const names = this.#index && heldNames(this.#table, this.#index);
     return names === undefined ? item : new Map([...item].filter(([name]) => names.includes(name)));

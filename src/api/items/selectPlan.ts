@@ -51,9 +51,9 @@ function checkKeyType({ name, type }: KeyAttribute, value: Value): void {
 }
 
 /**
- * Validates what a Query would take: the first test of each leading sort key attribute. A clause that
- * tests one of them twice is no Query, and there a key of another type only matches nothing. Returns
- * the partitions that can match.
+ * Validates the conditions that a Query would use: the first test of each leading sort key
+ * attribute. A clause that tests one of them twice is not a valid Query, and in it a key of the
+ * wrong type matches nothing instead of being an error. Returns the partitions that can match.
  */
 function checkedPartitions(
   source: Source,

@@ -1,6 +1,10 @@
 /**
- * The Kinesis destinations of a table, as its record has them. What must hold: at most one is written to; like a
- * stream it begins and ends with a version of its table, and has records of its own, with both images.
+ * The Kinesis destinations in a table's metadata.
+ *
+ * Invariants:
+ * - At most one destination receives records.
+ * - Like a stream, a destination starts and ends at a table version. It has its own records, which
+ *   contain both the old and the new image.
  */
 import { changeText } from '../../item/change.ts';
 import type { Streaming } from '../../item/streamRecord.ts';
@@ -16,11 +20,11 @@ import type { Parameters } from '../input/parameters.ts';
 import type { Destination, Table } from '../table/table.ts';
 import { refuseDeleted } from '../table/tables.ts';
 
-/** The name in the ARN of a data stream, whatever region and account that names. */
+/** Extracts the name from the ARN of a data stream, ignoring the region and account. */
 export const dataStreamIn = (arn: string): string | undefined =>
   /^arn:aws[a-z-]*:kinesis:[a-z0-9-]+:\d{12}:stream\/([a-zA-Z0-9_.-]{1,128})$/.exec(arn)?.[1];
 
-/** The one that may have records. */
+/** The destination that may still have records, if any. */
 export function liveDestination({ destinations }: Table): Destination | undefined {
   const latest = destinations?.at(-1);
   return latest?.status === 'DISABLED' || latest?.status === 'ENABLE_FAILED' ? undefined : latest;
@@ -35,8 +39,8 @@ export function destinationStreaming(table: Table): Streaming | undefined {
 }
 
 /**
- * Throws `Unavailable` beside a node of an earlier version: the table would take no write with a destination. It
- * deletes an item that is never there.
+ * Throws `Unavailable` if a node runs a version without Kinesis support, because the table would
+ * then reject every write. The probe deletes an item that never exists.
  */
 export async function checkNodes({ items }: Context): Promise<void> {
   const key = partitionPrefix(ownId('nothing'), '');
@@ -45,7 +49,7 @@ export async function checkNodes({ items }: Context): Promise<void> {
   await items.change(key, changeText({ kind: 'delete', values: new Map(), indexing }));
 }
 
-/** Unless somebody else has changed its status meanwhile. */
+/** Applies `change` unless the destination's status has changed concurrently. */
 export async function changeDestination(
   { tables }: Context,
   { name }: Table,
@@ -58,7 +62,7 @@ export async function changeDestination(
   });
 }
 
-/** It is said to have begun once all groups know. */
+/** Marks the destination `ACTIVE` once all groups enforce the table version at which it starts. */
 export async function activate(context: Context, table: Table): Promise<void> {
   const before = liveDestination(table);
   if (before?.status !== 'ENABLING') return;
@@ -66,7 +70,10 @@ export async function activate(context: Context, table: Table): Promise<void> {
   await changeDestination(context, table, { before, change: { status: 'ACTIVE' } });
 }
 
-/** Its groups are still to be told, and its last records to be sent: see forwarding.ts. */
+/**
+ * Marks the destination `DISABLING`. forwarding.ts then fences the groups and sends the remaining
+ * records.
+ */
 export function disabling(table: Table, nowMs: number): Table {
   const live = liveDestination(table);
   if (live === undefined || live.status === 'DISABLING') return table;
@@ -75,14 +82,17 @@ export function disabling(table: Table, nowMs: number): Table {
   return { ...table, version, destinations: table.destinations!.with(-1, ending) };
 }
 
-/** For a request that needs an active destination. `what`: as AWS calls the operation in its refusal. */
+/**
+ * Serves a request that needs an active destination. `operation` is the name that AWS uses in its
+ * error message.
+ */
 export async function changeActive(
   { tables }: Context,
   given: Parameters,
   {
-    what,
+    operation,
     change,
-  }: { readonly what: string; readonly change: (table: Table, live: Destination) => Table },
+  }: { readonly operation: string; readonly change: (table: Table, live: Destination) => Table },
 ): Promise<Json> {
   const [name, StreamArn] = [given.neededText('TableName'), given.neededText('StreamArn')];
   const table = await tables.update(name, (before) => {
@@ -90,8 +100,8 @@ export async function changeActive(
     const live = liveDestination(before);
     if (live?.status === 'ACTIVE' && live.arn === StreamArn) return change(before, live);
     throw validation(
-      `Table is not in a valid state to ${what.toLowerCase()} Kinesis Streaming Destination: ` +
-        `KinesisStreamingDestination must be ACTIVE to perform ${what} operation.`,
+      `Table is not in a valid state to ${operation.toLowerCase()} Kinesis Streaming Destination: ` +
+        `KinesisStreamingDestination must be ACTIVE to perform ${operation} operation.`,
     );
   });
   if (table === undefined) throw tableNotThere(name);

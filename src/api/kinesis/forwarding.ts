@@ -1,7 +1,11 @@
 /**
- * The records of a destination go from the groups of its table to Kinesis. What must hold: a record leaves its group
- * only after Kinesis has taken it, or when it is given up, which is told; so what is left is all that anybody
- * needs to go on. A group's records are not sent before those that its parent had when it split.
+ * Forwards a destination's records from the table's groups to Kinesis.
+ *
+ * Invariants:
+ * - A record is deleted from its group only after Kinesis has accepted it, or when it is abandoned,
+ *   which is reported. The remaining records are therefore all the state that another endpoint
+ *   needs to take over.
+ * - A group's records are sent only after the records that its parent had at the split.
  */
 import { KinesisFailed } from '../../services/kinesis/kinesis.ts';
 import type { KinesisRecord } from '../../services/kinesis/kinesis.ts';
@@ -25,20 +29,29 @@ import {
 } from './destinations.ts';
 import { kinesisRecord } from './kinesisRecord.ts';
 
-/** Kinesis takes 500 records and 5 MiB at once. */
+/** Kinesis accepts up to 500 records and 5 MiB per request. */
 const putRecordsMax = 500;
 const putBytesMax = 4 << 20;
 const putsMax = 10;
 const restMs = 500;
 const againMs = 2_000;
-/** Then the claim is given back: where two endpoints both think that they have it, that ends. */
+/**
+ * The claim is released after this time, which ends any period in which two endpoints both believe
+ * that they hold it.
+ */
 const turnMs = 60_000;
-/** While Kinesis fails records are kept so long, as AWS does; and so long by a destination that is to end. */
-const keptMs = 168 * 3_600_000;
+/**
+ * While Kinesis fails, records are retained for `retentionMs`, as in AWS. A destination that is
+ * being disabled waits only for `endingMs`.
+ */
+const retentionMs = 168 * 3_600_000;
 const endingMs = 60_000;
-/** Asking a group that is away takes seconds: so long the others may send before it is asked again. */
+/**
+ * A request to an unavailable group takes seconds to fail, so the other groups may send for this
+ * long before it is retried.
+ */
 const awayMs = 10_000;
-/** Before all sequence numbers: any record may be left in a group that is away. */
+/** Sorts before all sequence numbers, because any record of an unavailable group may be unsent. */
 const anyLeft = '';
 const givenUp = 'the last records were given up';
 
@@ -51,21 +64,24 @@ interface Forwarding {
 }
 
 interface Groups {
-  /** Without those that a group names which is away. */
+  /** Omits groups that can only be discovered through an unavailable group. */
   readonly groups: readonly LineageGroup[];
-  readonly away: Set<number>;
+  readonly unavailable: Set<number>;
 }
 
 interface Round extends Groups {
-  /** Records are left of those that were there. */
-  isMore: boolean;
-  /** Kinesis has taken some. */
+  /** Some records remain unsent. */
+  hasMore: boolean;
+  /** Kinesis accepted at least one record. */
   hasSent: boolean;
-  /** By the groups of which it has taken none. */
+  /** The error for each group from which Kinesis accepted no record. */
   readonly failures: Map<number, KinesisFailed>;
 }
 
-/** Gives how many of the first ones were taken, one at least. Those that are refused go again by themselves. */
+/**
+ * Returns the length of the prefix of `records` that Kinesis accepted, which is at least one.
+ * Retries only the rejected records.
+ */
 async function putAll(
   { context, destination, signal }: Forwarding,
   records: readonly KinesisRecord[],
@@ -81,7 +97,7 @@ async function putAll(
   return left[0] === undefined ? records.length : records.indexOf(left[0]);
 }
 
-/** Gives the sequence number of the oldest record that may be left; undefined: none was. */
+/** Returns the sequence number of the oldest record that may remain, or undefined if none does. */
 async function sendOldest(
   forwarding: Forwarding,
   group: number,
@@ -105,15 +121,15 @@ async function sendOldest(
   return records[taken]?.sequence ?? (isCut ? records.at(-1)!.sequence : undefined);
 }
 
-function noteAway(away: Set<number>, group: number, error: unknown): string {
+function noteAway(unavailable: Set<number>, group: number, error: unknown): string {
   if (!(error instanceof Unavailable) || error instanceof GroupGone) throw error;
-  away.add(group);
+  unavailable.add(group);
   return anyLeft;
 }
 
-/** A page of each group. One that fails, or is away, holds up its children alone. */
-async function sendRound(forwarding: Forwarding, { groups, away }: Groups): Promise<Round> {
-  const round: Round = { groups, away, isMore: false, hasSent: false, failures: new Map() };
+/** Sends one page from each group. A failed or unavailable group blocks only its descendants. */
+async function sendRound(forwarding: Forwarding, { groups, unavailable }: Groups): Promise<Round> {
+  const round: Round = { groups, unavailable, hasMore: false, hasSent: false, failures: new Map() };
   const left = new Map<number, Promise<string | undefined>>();
   for (const each of groups) {
     const { group, base } = each;
@@ -121,35 +137,38 @@ async function sendRound(forwarding: Forwarding, { groups, away }: Groups): Prom
     const send = async (): Promise<string | undefined> => {
       const ofParent = parent && (await left.get(parent.group));
       if (ofParent !== undefined && ofParent <= endOfSlot(base)) return ofParent;
-      if (away.has(group)) return anyLeft;
+      if (unavailable.has(group)) return anyLeft;
       return sendOldest(forwarding, group, round).catch((error: unknown) =>
-        noteAway(away, group, error),
+        noteAway(unavailable, group, error),
       );
     };
     left.set(group, send());
   }
   await Promise.allSettled(left.values());
-  round.isMore = (await Promise.all(left.values())).some((sequence) => sequence !== undefined);
+  round.hasMore = (await Promise.all(left.values())).some((sequence) => sequence !== undefined);
   return round;
 }
 
-/** One, unless a group is away. Gives the last. */
+/** Sends one round, or several if a group is unavailable. Returns the last round. */
 async function sendRounds(forwarding: Forwarding): Promise<Round> {
   const { context, table, signal } = forwarding;
-  const away = new Set<number>();
+  const unavailable = new Set<number>();
   const groups = await lineageOf(context.items, table.id, (group, error) =>
-    noteAway(away, group, error),
+    noteAway(unavailable, group, error),
   );
   for (const untilMs = context.clock.nowMs() + awayMs; ;) {
-    const round = await sendRound(forwarding, { groups, away });
-    if (away.size === 0 || !round.hasSent || round.failures.size > 0) return round;
+    const round = await sendRound(forwarding, { groups, unavailable });
+    if (unavailable.size === 0 || !round.hasSent || round.failures.size > 0) return round;
     if (signal.aborted || context.clock.nowMs() >= untilMs) return round;
   }
 }
 
-/** A destination that is to end gives up the groups that fail, once nothing has been taken for a minute. */
+/**
+ * Records a failure and trims old records. A destination that is being disabled abandons the
+ * records of the failing groups once Kinesis has accepted nothing for a minute.
+ */
 async function afterFailure(forwarding: Forwarding, round: Round): Promise<void> {
-  const { groups, away, failures, hasSent } = round;
+  const { groups, unavailable, failures, hasSent } = round;
   const { context, table, destination: before, reader } = forwarding;
   const nowMs = context.nowMs();
   const { endedMs = Infinity } = before;
@@ -157,7 +176,7 @@ async function afterFailure(forwarding: Forwarding, round: Round): Promise<void>
   const isOver = await hasPassed(context, Math.max(endedMs, failedMs) + endingMs).catch(
     context.failed,
   );
-  // This endpoint may have been held up, while another one found that records are taken again.
+  // Reread the table: this endpoint may have been paused while another saw Kinesis recover.
   const now = isOver === true ? await context.tables.find(table.name) : undefined;
   const isGivenUp = now?.id === table.id && liveDestination(now)?.failedMs === failedMs;
   const error = failures.get(Math.min(...failures.keys()))!;
@@ -169,12 +188,12 @@ async function afterFailure(forwarding: Forwarding, round: Round): Promise<void>
     await changeDestination(context, table, { before, change: { failure, failedMs } });
   for (const { group } of groups) {
     if (isGivenUp && failures.has(group)) await trimAll(reader, group);
-    else if (!away.has(group))
-      await trimOld(context, reader, { group, keptMs }).catch(context.failed);
+    else if (!unavailable.has(group))
+      await trimOld(context, reader, { group, retentionMs }).catch(context.failed);
   }
 }
 
-/** Gives how long to wait before the next one. */
+/** Returns the delay before the next step, in milliseconds. */
 async function step(forwarding: Forwarding): Promise<number> {
   const { context, table, destination: before } = forwarding;
   if (table.status === 'DELETING' && before.status !== 'DISABLING') {
@@ -184,20 +203,20 @@ async function step(forwarding: Forwarding): Promise<number> {
     return 0;
   }
   await activate(context, table);
-  // After it no record is written any more.
+  // Once this fence is raised, no more records are written.
   if (before.until !== undefined) await raiseFence(context.items, table.id, before.until);
   const round = await sendRounds(forwarding);
   if (round.failures.size > 0) {
     await afterFailure(forwarding, round);
     return round.hasSent ? restMs : againMs;
   }
-  if (round.away.size > 0) return restMs;
+  if (round.unavailable.size > 0) return restMs;
   if (before.failure !== undefined) {
-    // That records were given up stays told.
+    // Keep reporting that records were abandoned.
     const failure = before.failure?.endsWith(givenUp) === true ? before.failure : undefined;
     await changeDestination(context, table, { before, change: { failure, failedMs: undefined } });
   }
-  if (round.isMore) return 0;
+  if (round.hasMore) return 0;
   if (before.until !== undefined)
     await changeDestination(context, table, { before, change: { status: 'DISABLED' } });
   return restMs;
@@ -215,7 +234,10 @@ async function takeTurn(context: Context, { name, id }: Table, signal: AbortSign
   }
 }
 
-/** Does nothing where the table has no destination, or some endpoint is at it. */
+/**
+ * Starts forwarding in the background, unless the table has no destination or an endpoint is
+ * already forwarding it.
+ */
 export function forward(context: Context, table: Table, signal: AbortSignal): void {
   const id = liveDestination(table)?.id;
   if (id === undefined || context.forwarding.has(id)) return;

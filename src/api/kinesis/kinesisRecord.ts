@@ -1,4 +1,8 @@
-/** A change of an item as AWS puts it into a Kinesis data stream. What must hold: one that is sent again has the same `eventID`. */
+/**
+ * Encodes an item change in the format that AWS writes to a Kinesis data stream.
+ *
+ * Invariant: a record that is sent again has the same `eventID`.
+ */
 import { hash } from 'node:crypto';
 import { toBase64 } from '../../item/bytesText.ts';
 import { attributesJson } from '../../item/json.ts';
@@ -10,7 +14,7 @@ import type { KinesisRecord } from '../../services/kinesis/kinesis.ts';
 import type { Destination } from '../table/table.ts';
 import { regionInArn } from '../table/tableArn.ts';
 
-/** What every data stream takes, with room for the partition key. */
+/** The record size that every data stream accepts, minus space for the partition key. */
 const dataBytesMax = (1 << 20) - 64;
 const service = { type: 'Service', principalId: 'dynamodb.amazonaws.com' };
 
@@ -62,7 +66,10 @@ function dataOf(
   return Buffer.from(JSON.stringify(json));
 }
 
-/** One that is too large has its keys alone: it would keep all later ones waiting. The changes of an item go to one shard. */
+/**
+ * An oversized record is sent with its keys only, because it would otherwise block all later
+ * records. All changes to one item go to the same shard.
+ */
 export function kinesisRecord(record: StreamRecord, place: RecordPlace): KinesisRecord {
   const whole = dataOf(record, place, [...record.images.keys()]);
   return {

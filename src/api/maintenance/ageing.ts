@@ -1,4 +1,8 @@
-/** What is kept for a time leaves after it. What must hold: no client is told of it any more by then, whenever it goes. */
+/**
+ * Removes backups, job records and streams whose retention period has ended.
+ *
+ * Invariant: expired data is already hidden from clients, so it does not matter when it is removed.
+ */
 import { sleep } from '../../world/clock.ts';
 import { hasPassed } from '../jobs/agreedTime.ts';
 import type { Context } from '../context.ts';
@@ -6,7 +10,7 @@ import { removeOldStreams } from '../stream/keptStreams.ts';
 import { JobRecords } from '../transfer/jobRecords.ts';
 import { archiveOf, isRestoring, readableBackup } from '../backup/backups.ts';
 
-/** A process that begins has other things to do. */
+/** The first run is delayed, because a process is busy when it starts. */
 const firstMs = 600_000;
 const everyMs = 3_600_000;
 
@@ -24,7 +28,7 @@ async function removeExpired(context: Context): Promise<void> {
 const removeLeft = async (context: Context): Promise<void> =>
   archiveOf(context).backups.removeLeft(context.failed);
 
-/** What fails keeps nothing else from going, and is tried again the next time. */
+/** Runs one pass. A failed step does not block the others, and is retried in the next pass. */
 export async function removeAged(context: Context): Promise<void> {
   await new JobRecords(context).removeOld().catch(context.failed);
   await removeOldStreams(context).catch(context.failed);

@@ -1,7 +1,8 @@
 /**
- * How many items a table and its indexes have, and how large they are. They are counted when somebody has
- * asked for it, who is told what was found the last time. What must hold: counting takes a hundredth
- * of an endpoint's time at most.
+ * Counts the items and bytes of a table and its indexes. A DescribeTable request triggers a count
+ * in the background, and receives the result of the previous one.
+ *
+ * Invariant: counting takes at most 1% of an endpoint's time.
  */
 import { entryOf, hasEntry } from '../../item/indexes.ts';
 import { attributesBytes } from '../../item/size.ts';
@@ -11,10 +12,10 @@ import { heldNames } from '../indexes/indexing.ts';
 import { itemPages } from '../indexes/itemPages.ts';
 import type { Counted, Index, Table } from '../table/table.ts';
 
-/** It is not counted again before. */
+/** The minimum interval between two counts of a table. */
 const restMs = 10_000;
 const timesLonger = 100;
-/** After each hundred of items, so that clients come first. */
+/** The pause after each page of 100 items, which gives client requests priority. */
 const pageRestMs = 5;
 
 function isDue({ counts, createdMs }: Table, nowMs: number): boolean {
@@ -60,7 +61,7 @@ export async function countItems(
   );
 }
 
-/** Whoever asks soon again is told what is counted now. */
+/** Starts a count in the background if one is due. Later requests see its result. */
 export function countIfDue(context: Context, table: Table): void {
   if (table.status !== 'ACTIVE' || !isDue(table, context.nowMs())) return;
   context.later(async (signal) => {
@@ -69,7 +70,7 @@ export function countIfDue(context: Context, table: Table): void {
       begun = undefined;
       const atMs = context.nowMs();
       if (now.id !== table.id || now.status !== 'ACTIVE' || !isDue(now, atMs)) return now;
-      // The others see that it has begun.
+      // Update the timestamp first, so that other endpoints do not start a count too.
       const before = now.counts ?? { ...none, tookMs: 0, indexes: {} };
       begun = { ...now, counts: { ...before, atMs } };
       return begun;

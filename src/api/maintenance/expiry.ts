@@ -1,7 +1,11 @@
 /**
- * Items whose time to live is over leave. What must hold: the leader deletes an item only if its time is
- * over still, so that one that was renewed stays; of several endpoints one looks through a table at a
- * time, unless it takes longer than a turn, and then they do no harm to one another.
+ * Deletes items whose time to live (TTL) has expired.
+ *
+ * Invariants:
+ * - The leader deletes an item only if it is still expired, so an item whose TTL was extended
+ *   survives.
+ * - One endpoint scans a table at a time, unless a scan outlasts the scan interval. Overlapping
+ *   scans are harmless.
  */
 import type { Change } from '../../item/change.ts';
 import { holds } from '../../item/expressions/evaluate.ts';
@@ -18,16 +22,22 @@ import { writeItem } from '../items/itemWrite.ts';
 import type { Table } from '../table/table.ts';
 import { forEachTable } from '../jobs/tableRounds.ts';
 
-/** The tables are looked at so often. */
+/** The interval at which tables are checked for a due scan. */
 const tablesMs = 1_000;
-/** After each page, so that clients come first: 5,000 items a second at most. */
+/**
+ * The pause after each page, which gives client requests priority. It limits a scan to 5,000 items
+ * per second.
+ */
 const restMs = 20;
-/** More looks at once go no faster together than so many do. */
+/** Up to this many concurrent scans run at full speed. Any more share the same total rate. */
 const fullLooksMax = 4;
-/** AWS takes what is older for a mistake, and leaves it. */
+/** AWS treats older expiry times as mistakes and does not delete those items. */
 const eldestSeconds = 5 * 365 * 24 * 60 * 60;
 
-/** Numbers alone are compared with numbers: an item with something else in that place stays. */
+/**
+ * Builds the conditional delete. Numbers compare only with numbers, so an item whose TTL attribute
+ * has another type is not deleted.
+ */
 export function removalOf(
   attribute: string,
   nowMs: number,
@@ -54,28 +64,28 @@ async function remove(context: Context, table: Table, key: string, change: Chang
     await writeItem(context, {
       ...place,
       change,
-      needsSeen: false,
-      tellsFailed: false,
+      needsOldItem: false,
+      returnsOldOnFailure: false,
       isExpiry: true,
     });
   } catch (error) {
-    // It was renewed, or somebody else deleted it.
+    // An API error means that the TTL was extended or the item is already deleted.
     if (!(error instanceof ApiError)) throw error;
   }
 }
 
 interface Looks {
-  /** The ids of the tables that this endpoint looks through now. */
-  readonly underWay: ReadonlySet<string>;
+  /** The IDs of the tables that this endpoint is scanning. */
+  readonly running: ReadonlySet<string>;
   readonly signal: AbortSignal;
 }
 
-async function giveWay({ clock }: Context, { underWay, signal }: Looks): Promise<void> {
-  const moreMs = restMs * (underWay.size / fullLooksMax - 1);
+async function giveWay({ clock }: Context, { running, signal }: Looks): Promise<void> {
+  const moreMs = restMs * (running.size / fullLooksMax - 1);
   if (moreMs > 0) await sleep(clock, moreMs, signal);
 }
 
-/** False: the table has this time to live no more. */
+/** Returns false if the table was deleted or its TTL setting has changed. */
 async function expireIn(context: Context, asked: PagesAsked & Looks): Promise<boolean> {
   const { table } = asked;
   const { attribute } = table.timeToLive!;
@@ -86,7 +96,7 @@ async function expireIn(context: Context, asked: PagesAsked & Looks): Promise<bo
       holds(change.condition, { item, values: change.values });
     const over = keys.filter((_, i) => isOver(items[i]!));
     if (over.length === 0) continue;
-    // A look through a table takes long, and its time to live may have been switched off since.
+    // A scan takes a long time, and TTL may have been disabled since it started.
     const now = await context.tables.find(table.name);
     if (now?.id !== table.id || now.timeToLive?.attribute !== attribute) return false;
     await Promise.all(over.map((key) => remove(context, table, key, change)));
@@ -100,14 +110,18 @@ async function expire(context: Context, table: Table, looks: Looks): Promise<voi
       const goesOn = await expireIn(context, { table, within, isEventual: true, restMs, ...looks });
       if (!goesOn) return;
     } catch (error) {
-      // Every look begins at the first key: those behind a partition that is away would never be come to.
+      // Continue with the next partition. Every scan starts at the first key, so partitions after
+      // an unavailable one would otherwise never be reached.
       context.failed(error);
     }
     if (looks.signal.aborted) return;
   }
 }
 
-/** For one of the endpoints that have seen the table so: the others then see that it has begun. */
+/**
+ * Claims the next scan by updating `lookedMs`. Of the endpoints that read the same value, only one
+ * succeeds. The others get undefined.
+ */
 async function begin({ tables, nowMs }: Context, seen: Table): Promise<Table | undefined> {
   let begun: Table | undefined;
   await tables.update(seen.name, (table) => {
@@ -124,12 +138,12 @@ async function begin({ tables, nowMs }: Context, seen: Table): Promise<Table | u
 /** Deletes items whose TTL has expired. */
 export function runTtlExpiry(context: Context, signal: AbortSignal): Promise<void> {
   const turns = new ExpiryTurns();
-  const underWay = new Set<string>();
+  const running = new Set<string>();
   return forEachTable(context, { pauseMs: tablesMs, signal }, async (seen) => {
     const table = turns.isDue(seen, context.nowMs()) && (await begin(context, seen));
     if (!table) return;
     turns.begun(table.id, table.timeToLive!.lookedMs);
-    underWay.add(table.id);
-    await expire(context, table, { underWay, signal }).finally(() => underWay.delete(table.id));
+    running.add(table.id);
+    await expire(context, table, { running, signal }).finally(() => running.delete(table.id));
   });
 }

@@ -1,22 +1,25 @@
 /**
- * When a table is due to be looked through for items whose time is over. What must hold: once an endpoint has
- * seen a table, it compares its clock with no other one's: `lookedMs` only tells that somebody has begun.
+ * Decides when a table is due for a TTL scan.
+ *
+ * Invariant: once an endpoint has observed a table, it does not compare its clock with another
+ * endpoint's. A change of `lookedMs` only signals that some endpoint has started a scan.
  */
 import type { Table } from '../table/table.ts';
 
-/** A table is looked through so often. */
+/** The interval between two scans of a table. */
 const everyMs = 60_000;
-/** One that is forgotten may be looked through once too early. */
+/** Bounds the number of tracked tables. An evicted table may be scanned too early once. */
 const tablesMax = 10_000;
 
 interface Seen {
+  /** The start time of the latest scan, as stored in the table's metadata. */
   readonly lookedMs: number;
-  /** When that was first seen, by the wall clock of this endpoint. */
+  /** When this endpoint first observed that value, by its own wall clock. */
   readonly sinceMs: number;
 }
 
 export class ExpiryTurns {
-  /** By the ids of tables. */
+  /** By table ID. */
   readonly #seen = new Map<string, Seen>();
 
   isDue({ id, timeToLive }: Table, nowMs: number): boolean {
@@ -24,14 +27,15 @@ export class ExpiryTurns {
     const { lookedMs } = timeToLive;
     const before = this.#seen.get(id);
     if (before?.lookedMs !== lookedMs) {
-      // An endpoint that has just begun must not wait a whole turn: it may never live so long.
+      // A newly started endpoint trusts the stored time instead of waiting a full interval, because
+      // it may not run for that long.
       this.#note(id, { lookedMs, sinceMs: before === undefined ? lookedMs : nowMs });
     }
     // The clock may have been set back.
     return lookedMs === 0 || Math.abs(nowMs - this.#seen.get(id)!.sinceMs) >= everyMs;
   }
 
-  /** This endpoint has begun a look, and written so. */
+  /** Records that this endpoint has started a scan and stored `lookedMs`. */
   begun(id: string, lookedMs: number): void {
     this.#note(id, { lookedMs, sinceMs: lookedMs });
   }

@@ -1,7 +1,10 @@
 /**
- * The items of a deleted table leave, and then its name is free. What must hold: no group takes writes
- * for it before they do; it can be begun again at any time, by any endpoint; the name is free once no
- * endpoint takes the table for what it was.
+ * Removes the items of a deleted table, and then frees its name.
+ *
+ * Invariants:
+ * - Every group rejects writes to the table before its items are removed.
+ * - Any endpoint can restart the deletion at any time.
+ * - The name is freed only after every endpoint's cached definition has expired.
  */
 import { sleep } from '../../world/clock.ts';
 import { isSpare } from '../backup/backupWork.ts';
@@ -14,14 +17,17 @@ import { forEachTable } from '../jobs/tableRounds.ts';
 import { removeRecords } from '../stream/streamWork.ts';
 
 const restMs = 1;
-/** Between two looks whether groups are gone. */
+/** The interval between checks of whether the groups have been dropped. */
 const goneMs = 50;
-/** All deleted tables wait together for a control plane that is down: after so many looks they slow down. */
+/**
+ * Polling slows down after this many checks, because all deleted tables poll at once while the
+ * control plane is down.
+ */
 const quickLooksMax = 100;
-/** The tables are looked at so often. */
+/** The interval at which tables are checked for unfinished deletions. */
 const tablesMs = 1_000;
 
-/** Does nothing where this endpoint is at it already. */
+/** Does nothing if this endpoint is already deleting the table. */
 export async function removeItems(
   context: Context,
   table: Table,
@@ -31,7 +37,7 @@ export async function removeItems(
   if (removing.has(table.id)) return;
   removing.add(table.id);
   try {
-    // Its groups may not have archived all of it yet.
+    // A backup, job or Kinesis destination may still need data that is only in the table's groups.
     if (!(await isSpare(context, table))) return;
     await (table.parts === undefined ? removeEach : removeGroups)(context, table, signal);
   } finally {
@@ -43,7 +49,7 @@ async function removeEach(context: Context, table: Table, signal: AbortSignal): 
   const { local = [], global = [] } = table;
   const forgotten = context.isTestMode === true ? undefined : sleep(context.clock, knownMs, signal);
   for (const each of [table, ...global]) await raiseFence(context.items, each.id, gone);
-  // What local indexes have is found by way of the items, which go last.
+  // Local index entries are found through the items, so the items are deleted last.
   for (const index of [...local, ...global, undefined]) {
     const asked = { table, ...(index && { index }), isEventual: false, restMs, signal };
     for await (const page of itemPages(context, asked)) await deletePage(context.items, page);
@@ -53,7 +59,7 @@ async function removeEach(context: Context, table: Table, signal: AbortSignal): 
   if (!signal.aborted) await context.tables.endDeletion(table);
 }
 
-/** Its items go with them, at once. */
+/** Drops the table's dedicated groups, which removes all its items at once. */
 async function removeGroups(
   { tables, groups, clock }: Context,
   table: Table,

@@ -16,17 +16,17 @@ interface Asked {
   readonly text: string;
   readonly parameters: readonly unknown[];
   readonly isConsistent: boolean;
-  readonly tellsFailed: boolean;
+  readonly returnsOldOnFailure: boolean;
 }
 
 const askedIn = (given: Parameters): Asked => ({
   text: given.neededText('Statement'),
   parameters: parametersIn(given),
   isConsistent: given.flag('ConsistentRead') ?? false,
-  tellsFailed: tellsFailedIn(given),
+  returnsOldOnFailure: tellsFailedIn(given),
 });
 
-/** What is no fault of a statement fails the whole request. */
+/** Converts a statement's error to an API error. An unexpected error fails the whole request. */
 const errorOf = (error: unknown): ApiError =>
   apiErrorOf(error, (unexpected) => {
     throw unexpected;
@@ -36,13 +36,16 @@ function failed(error: ApiError, table?: string): Json {
   return { Error: reasonOf(error), ...(table !== undefined && { TableName: table }) };
 }
 
-/** A statement that can be read, and its table, or why that is not to be had. */
+/** A parsed statement with its table, or with the error from looking the table up. */
 interface Found {
   readonly statement: Statement;
   readonly table: Table | ApiError;
 }
 
-/** Whoever has waited in vain for a table that is being made, or for its record, does not wait again. */
+/**
+ * Stores a failed lookup, so that the request waits only once for a table that is being created or
+ * whose metadata is unavailable.
+ */
 async function withTable({ tables }: Context, statement: Statement): Promise<Found> {
   return { statement, table: await tables.get(statement.table).catch(errorOf) };
 }
@@ -50,8 +53,8 @@ async function withTable({ tables }: Context, statement: Statement): Promise<Fou
 async function run(
   context: Context,
   { statement, table }: Found,
-  { isConsistent, tellsFailed }: Asked,
-  wanted: Wanted,
+  { isConsistent, returnsOldOnFailure }: Asked,
+  capacityLevel: Wanted,
 ): Promise<Json> {
   if (table instanceof ApiError) throw table;
   if (statement.is === 'select') {
@@ -60,11 +63,14 @@ async function run(
         'Select statements within BatchExecuteStatement must specify the primary key in the where clause.',
       );
   }
-  const options = { isConsistent, tellsFailed, wanted, limit: Infinity, ...beginning };
+  const options = { isConsistent, returnsOldOnFailure, capacityLevel, limit: Infinity, ...beginning };
   return execute(context, statement, options);
 }
 
-/** Undefined: it writes nothing. What is wrong with it is told when it is run. */
+/**
+ * Returns undefined if the statement writes nothing. An invalid statement reports its error when it
+ * runs.
+ */
 function keyWritten({ statement, table }: Found): string | undefined {
   if (table instanceof ApiError || statement.is === 'select') return undefined;
   try {
@@ -75,7 +81,7 @@ function keyWritten({ statement, table }: Found): string | undefined {
   }
 }
 
-/** The statements are run at once, so two writes of one item would have no order. */
+/** The statements run concurrently, so two writes to one item would have no defined order. */
 function refuseDuplicates(all: readonly (Found | ApiError)[]): void {
   const keys = all.flatMap((each) => (each instanceof ApiError ? [] : (keyWritten(each) ?? [])));
   if (new Set(keys).size < keys.length)
@@ -84,7 +90,7 @@ function refuseDuplicates(all: readonly (Found | ApiError)[]): void {
 
 export const batchExecuteStatement: Operation = async (given, context) => {
   const asked = given.each('Statements').map(askedIn);
-  const wanted = wantedCapacity(given);
+  const capacityLevel = wantedCapacity(given);
   const statements = asked.map(({ text, parameters }) => {
     try {
       return statementOf(text, parameters);
@@ -105,7 +111,7 @@ export const batchExecuteStatement: Operation = async (given, context) => {
       if (found instanceof ApiError) return failed(found);
       const { table } = found.statement;
       try {
-        const { Items, ConsumedCapacity } = await run(context, found, asked[i]!, wanted);
+        const { Items, ConsumedCapacity } = await run(context, found, asked[i]!, capacityLevel);
         capacity[i] = ConsumedCapacity;
         const [item] = Items as readonly Json[];
         return { TableName: table, ...(item && { Item: item }) };

@@ -18,9 +18,9 @@ import { batchKeysMax } from '../input/limits.ts';
 import { refuseBoth } from '../input/olderParameters.ts';
 import type { Parameters } from '../input/parameters.ts';
 
-/** AWS's 16 MB have room for 52 items of 300 KB, so they are decimal ones. */
+/** AWS documents that its 16 MB limit holds 52 items of 300 KB, so these are decimal megabytes. */
 const answerBytesMax = 16_000_000;
-/** Read at once, so that little is read beyond the end of an answer. */
+/** Keys are read in small concurrent batches, so that little is read beyond the response limit. */
 const atOnce = 25;
 
 interface Wanted {
@@ -30,22 +30,25 @@ interface Wanted {
   readonly paths: readonly Path[] | undefined;
 }
 
-/** What is asked of one table: its shape first, then the rest. */
+/**
+ * The request for one table, before its keys and expressions are parsed. The shape of all requests
+ * is validated first.
+ */
 interface Asked {
   readonly name: string;
-  readonly given: Parameters;
+  readonly input: Parameters;
   readonly keys: readonly unknown[];
   readonly isConsistent: boolean;
 }
 
-function wantedOf({ name, given, keys, isConsistent }: Asked): Wanted {
-  checkExpressions(given, ['ProjectionExpression']);
+function wantedOf({ name, input, keys, isConsistent }: Asked): Wanted {
+  checkExpressions(input, ['ProjectionExpression']);
   const attributes = keys.map((key) => attributesOf(key));
   const isAgain = (key: Attributes, at: number): boolean =>
     attributes.slice(0, at).some((other) => equalAttributes(other, key));
   if (attributes.some(isAgain)) throw validation('Provided list of item keys contains duplicates');
-  const expressions = expressionsOf(given);
-  const paths = pathsIn(given, expressions);
+  const expressions = expressionsOf(input);
+  const paths = pathsIn(input, expressions);
   expressions.expressions.finish();
   return { name, keys: attributes, isConsistent, paths };
 }
@@ -54,15 +57,15 @@ interface Found {
   readonly items: readonly Json[];
   readonly units: number;
   readonly bytes: number;
-  /** Of the keys: those to be asked for again. */
-  readonly left: readonly Attributes[];
-  /** Why the first of them that was throttled is. */
+  /** The unprocessed keys, which the client must request again. */
+  readonly unprocessed: readonly Attributes[];
+  /** The error of the first throttled key. */
   readonly throttled?: ApiError | undefined;
 }
 
 type Stored = string | null | ApiError;
 
-/** `bytesLeft`: what the answer has room for. */
+/** `bytesLeft` is the space that remains in the response. */
 async function readTable(context: Context, wanted: Wanted, bytesLeft: number): Promise<Found> {
   const { name, keys, isConsistent, paths } = wanted;
   const table = await context.tables.get(name);
@@ -76,7 +79,7 @@ async function readTable(context: Context, wanted: Wanted, bytesLeft: number): P
       .catch(unlessThrottled);
   };
   const items: Json[] = [];
-  const left: Attributes[] = [];
+  const unprocessed: Attributes[] = [];
   let throttled: ApiError | undefined;
   let [units, bytes] = [0, 0];
   for (let at = 0; at < places.length; at += atOnce) {
@@ -87,14 +90,14 @@ async function readTable(context: Context, wanted: Wanted, bytesLeft: number): P
     for (const [i, text] of texts.entries()) {
       if (text instanceof ApiError) {
         throttled ??= text;
-        left.push(keys[at + i]!);
+        unprocessed.push(keys[at + i]!);
         continue;
       }
       const item = text === null ? undefined : readStored(text);
       const size = item === undefined ? 0 : attributesBytes(item);
       if (bytes + size > bytesLeft) {
-        left.push(...keys.slice(at + i));
-        return { items, units, bytes, left };
+        unprocessed.push(...keys.slice(at + i));
+        return { items, units, bytes, unprocessed };
       }
       bytes += size;
       const used = readUnits(size, isConsistent);
@@ -103,20 +106,20 @@ async function readTable(context: Context, wanted: Wanted, bytesLeft: number): P
       if (item) items.push(attributesJson(paths === undefined ? item : projected(item, paths)));
     }
   }
-  return { items, units, bytes, left, throttled };
+  return { items, units, bytes, unprocessed, throttled };
 }
 
-export const batchGetItem: Operation = async (given, context) => {
-  const requests = given.neededObject('RequestItems');
-  const wantsCapacity = wantedCapacity(given);
-  const asked = [...(given.members('RequestItems') ?? [])].map(([name, each]): Asked => ({
+export const batchGetItem: Operation = async (input, context) => {
+  const requests = input.neededObject('RequestItems');
+  const wantsCapacity = wantedCapacity(input);
+  const asked = [...(input.members('RequestItems') ?? [])].map(([name, each]): Asked => ({
     name,
-    given: each,
+    input: each,
     keys: each.list('Keys') ?? [],
     isConsistent: each.flag('ConsistentRead') ?? false,
   }));
   refuseBoth(
-    asked.map((each) => each.given),
+    asked.map((each) => each.input),
     ['ProjectionExpression'],
   );
   if (asked.reduce((count, { keys }) => count + keys.length, 0) > batchKeysMax)
@@ -124,7 +127,7 @@ export const batchGetItem: Operation = async (given, context) => {
   const all = asked.map(wantedOf);
   const responses = new Map<string, readonly Json[]>();
   const units = new Map<string, number>();
-  const left = new Map<string, Json>();
+  const unprocessed = new Map<string, Json>();
   let bytesLeft = answerBytesMax;
   let throttled: ApiError | undefined;
   let isAnySeen = false;
@@ -134,16 +137,16 @@ export const batchGetItem: Operation = async (given, context) => {
     responses.set(name, found.items);
     units.set(name, found.units);
     bytesLeft -= found.bytes;
-    if (found.left.length < keys.length) isAnySeen = true;
+    if (found.unprocessed.length < keys.length) isAnySeen = true;
     throttled ??= found.throttled;
-    if (found.left.length === 0) continue;
-    left.set(name, { ...(requests[name] as Json), Keys: found.left.map(attributesJson) });
+    if (found.unprocessed.length === 0) continue;
+    unprocessed.set(name, { ...(requests[name] as Json), Keys: found.unprocessed.map(attributesJson) });
   }
-  // Whoever got nothing at all is told why.
+  // If no key was processed, the request fails with the throttling error.
   if (throttled !== undefined && !isAnySeen) throw throttled;
   return {
     Responses: Object.fromEntries(responses),
-    UnprocessedKeys: Object.fromEntries(left),
+    UnprocessedKeys: Object.fromEntries(unprocessed),
     ...consumedByAll(wantsCapacity, units),
   };
 };

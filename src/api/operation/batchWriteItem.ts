@@ -19,12 +19,12 @@ const none = new Map();
 interface Asked {
   readonly name: string;
   readonly request: Json;
-  /** The item, or the key of one that is to go. */
+  /** The item to put, or the key to delete. */
   readonly attributes: Attributes;
   readonly item: Attributes | undefined;
 }
 
-/** Without its table, as far as it can be checked so. */
+/** Parses one write request, with the checks that do not need the table's definition. */
 function askedOf(name: string, request: Json): Asked {
   const { PutRequest: put, DeleteRequest: taken } = request as Readonly<
     Record<string, { readonly Item: unknown; readonly Key: unknown } | null | undefined>
@@ -48,14 +48,15 @@ function writeOf(table: Table, asked: Asked): Write {
   const { item, attributes } = asked;
   const change: Change =
     item === undefined ? { kind: 'delete', values: none } : { kind: 'put', item, values: none };
-  // A batch tells of an item's wrong key as it does of any, and not as PutItem does.
+  // Unlike PutItem, a batch reports an item's invalid key with the same error as any other invalid
+  // key.
   const names = keyAttributes(table).map(({ name }) => name);
   const key = item ? new Map([...item].filter(([name]) => names.includes(name))) : attributes;
   return { ...asked, table, key: keyOf(table, key).text, change };
 }
 
 export const batchWriteItem: Operation = async (given, context) => {
-  const wanted = wantedCapacity(given);
+  const capacityLevel = wantedCapacity(given);
   const all = Object.entries(given.neededObject('RequestItems')).flatMap(([name, requests]) =>
     (requests as readonly Json[]).map((request) => askedOf(name, request)),
   );
@@ -65,15 +66,16 @@ export const batchWriteItem: Operation = async (given, context) => {
   for (const asked of all) writes.push(writeOf(await context.tables.get(asked.name), asked));
   if (new Set(writes.map(({ key }) => key)).size < writes.length)
     throw validation('Provided list of item keys contains duplicates');
-  // What no index can have refuses the request, and is no write to be tried again.
+  // An invalid index key fails the whole request. It must not be returned as an unprocessed item to
+  // retry.
   for (const { table, key, change } of writes)
     indexed(change, indexingOf(table, key, context.nowMs()));
   const errors: ApiError[] = [];
   const done = await Promise.all(
     writes.map((write) =>
-      writeItem(context, { ...write, needsSeen: false, tellsFailed: false, wanted }).then(
+      writeItem(context, { ...write, needsOldItem: false, returnsOldOnFailure: false, capacityLevel }).then(
         ({ units }) => units,
-        // Each stands for itself: whoever asked tries the rest again.
+        // Writes fail independently, and the client retries the unprocessed ones.
         (error: unknown) => {
           errors.push(apiErrorOf(error, context.failed));
           return undefined;
@@ -84,7 +86,7 @@ export const batchWriteItem: Operation = async (given, context) => {
   // An unprocessed item was not written, so a write with an unknown outcome (500) fails the request.
   const unknown = errors.find(({ status }) => status === 500);
   if (unknown !== undefined) throw unknown;
-  // If no write succeeded the request fails, unless only transactions were in the way.
+  // If no write succeeded, the request fails, unless all failures were transaction conflicts.
   const why = errors.find((each) => each.isThrottling) ?? errors.find(({ status }) => status > 500);
   if (why !== undefined && errors.length === writes.length) throw why;
   const units = new Map<string, Units>();
@@ -96,6 +98,6 @@ export const batchWriteItem: Operation = async (given, context) => {
   return {
     UnprocessedItems: Object.fromEntries(left),
     ...(wantsCollection(given) && collectionsOf(writes.filter((_, i) => done[i] !== undefined))),
-    ...consumedByAll(wanted, units),
+    ...consumedByAll(capacityLevel, units),
   };
 };

@@ -2,7 +2,7 @@ import { archiveOf, backupDetails, backupNow, checkSource } from '../backup/back
 import type { Operation } from '../context.ts';
 import { backupsNotThere, limitExceeded } from '../errors.ts';
 
-/** Of one table; they stand in its record. */
+/** The limit per table, because pending backups are stored in the table's metadata. */
 const makingMax = 10;
 
 export const createBackup: Operation = async (given, context) => {

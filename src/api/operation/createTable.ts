@@ -68,7 +68,9 @@ function keysOf(given: Parameters, newId: () => string): Keys {
   return keys;
 }
 
-/** Every key is defined, and nothing else. `schemas`: the table's own comes first. */
+/**
+ * Checks that exactly the key attributes are defined. The table's own schema is first in `schemas`.
+ */
 function checkDefinitions(
   types: ReadonlyMap<string, KeyType>,
   schemas: readonly (readonly string[])[],
@@ -89,14 +91,14 @@ function checkDefinitions(
   );
 }
 
-/** AWS has other words for it here than for an index that comes later. */
+/** AWS uses a different message here than for an index that is added later. */
 function refuseUnpaid({ global = [], throughput }: Pick<Table, 'global' | 'throughput'>): void {
   const unpaid = global.find((index) => (index.throughput ?? index.vector) === undefined);
   if (throughput !== undefined && unpaid !== undefined)
     throw invalidValues(`ProvisionedThroughput is not specified for index: ${unpaid.name}`);
 }
 
-/** Checks a request, and makes nothing yet. */
+/** Validates a request and builds the table's definition, without storing it. */
 export async function tableAsked(given: Parameters, context: Context): Promise<Table> {
   const name = nameOfTable(given.neededText('TableName'));
   if (!isTableName(name)) throw validation(`Invalid TableArn: ${name}`);

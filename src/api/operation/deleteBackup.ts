@@ -32,7 +32,7 @@ export const deleteBackup: Operation = async (given, context) => {
     if (!isLost(error)) throw error;
   });
   if (backup === undefined) {
-    // It is damaged: nothing can be restored from it, and nothing is known of it but its ARN.
+    // The backup is corrupt: it cannot be restored, and only its ARN is known.
     await removeUnlessUsed(context, arn);
     return deleted({ BackupArn: arn });
   }

@@ -10,9 +10,9 @@ import {
 export const deleteItem: Operation = async (given, context) => {
   const parameters = replacementParameters(given, 'Key');
   const { condition, values } = replacementCondition(given);
-  const { name, attributes, returned, tellsFailed, wanted } = parameters;
+  const { name, attributes, returnValues, returnsOldOnFailure, capacityLevel } = parameters;
   const table = await context.tables.get(name);
-  const needsSeen = returned === 'ALL_OLD';
+  const needsOldItem = returnValues === 'ALL_OLD';
   const change = { kind: 'delete', condition, values } as const;
   const key = keyOf(table, attributes).text;
   const written = await writeItem(context, {
@@ -20,9 +20,9 @@ export const deleteItem: Operation = async (given, context) => {
     key,
     change,
     attributes,
-    needsSeen,
-    tellsFailed,
-    wanted,
+    needsOldItem,
+    returnsOldOnFailure,
+    capacityLevel,
   });
-  return writeAnswer(parameters, written, needsSeen ? written.before : undefined);
+  return writeAnswer(parameters, written, needsOldItem ? written.before : undefined);
 };

@@ -1,7 +1,7 @@
 import type { Operation } from '../context.ts';
 import { changePolicy, holderIn, noPolicy } from '../policy/policies.ts';
 
-/** It can be done again and again, unless a certain policy is meant. */
+/** Idempotent, unless the request has an `ExpectedRevisionId`. */
 export const deleteResourcePolicy: Operation = async (given, context) => {
   const arn = given.neededText('ResourceArn');
   const expected = given.text('ExpectedRevisionId');

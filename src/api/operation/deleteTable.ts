@@ -5,7 +5,7 @@ import { removeItems } from '../maintenance/removal.ts';
 import { deletionDescription } from '../tableDescription.ts';
 import type { Table } from '../table/table.ts';
 
-/** An index that nobody has worked on for so long keeps its table no more. */
+/** An index build that has made no progress for this long no longer blocks deleting the table. */
 const silentMs = 60_000;
 
 function refuseGrowing({ name, global = [] }: Table, nowMs: number): void {
@@ -31,7 +31,7 @@ export const deleteTable: Operation = async (given, context) => {
         'Resource cannot be deleted as it is currently protected against deletion. Disable deletion protection first.',
       );
     if (isStrong(before))
-      throw notOfStrong('Delete both other regions by UpdateTable first: deleting one replica is');
+      throw notOfStrong('Remove both other regions with UpdateTable first: deleting a single replica is');
     refuseGrowing(before, context.nowMs());
     return { ...before, status: 'DELETING' };
   });

@@ -2,7 +2,7 @@ import type { Operation } from '../context.ts';
 
 const cacheMinutes = 1_440;
 
-/** Where the client is already. */
+/** Returns the endpoint that the client is already using. */
 export const describeEndpoints: Operation = (_, { host }) => ({
   Endpoints: [{ Address: host, CachePeriodInMinutes: cacheMinutes }],
 });

@@ -9,7 +9,8 @@ export const describeImport: Operation = async (given, context) => {
   const arn = given.neededText('ImportArn');
   const job = await new JobRecords(context).withArn('import', arn);
   if (job === undefined) throw noSuch('ImportNotFoundException', `Import not found: ${arn}`);
-  // Whoever is told that it is over goes on to read the table.
+  // A client that sees the import finished will read the table next, so make the table available
+  // first.
   if (isOver(job)) await context.tables.update(job.table.name, (now) => withoutJob(now, job, job));
   return { ImportTableDescription: importDescription(job) };
 };

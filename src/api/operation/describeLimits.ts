@@ -1,6 +1,6 @@
 import type { Operation } from '../context.ts';
 
-/** What AWS gives to a new account. */
+/** Reports AWS's default quotas for a new account. */
 export const describeLimits: Operation = () => ({
   AccountMaxReadCapacityUnits: 80_000,
   AccountMaxWriteCapacityUnits: 80_000,

@@ -3,7 +3,7 @@ import { changeActive, disabling } from '../kinesis/destinations.ts';
 
 export const disableKinesisStreamingDestination: Operation = async (given, context) => ({
   ...(await changeActive(context, given, {
-    what: 'DISABLE',
+    operation: 'DISABLE',
     change: (table) => disabling(table, context.nowMs()),
   })),
   DestinationStatus: 'DISABLING',

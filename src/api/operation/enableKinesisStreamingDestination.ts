@@ -5,7 +5,7 @@ import { activate, checkNodes, dataStreamIn, liveDestination } from '../kinesis/
 import type { Destination, Table } from '../table/table.ts';
 import { refuseDeleted } from '../table/tables.ts';
 
-/** Of those that have ended; they stand in the record of their table. */
+/** The most ended destinations to retain, because they are stored in the table's metadata. */
 const endedMax = 10;
 
 function checkFree(table: Table): void {
@@ -17,7 +17,7 @@ function checkFree(table: Table): void {
     );
 }
 
-/** Undefined: the data stream is there. */
+/** Returns the reason why the data stream is unusable, or undefined if it exists. */
 async function failureOf({ kinesis }: Context, stream: string): Promise<string | undefined> {
   if (kinesis === undefined)
     throw validation('Kinesis is not configured for this region. Set `kinesis` in its region.json');
@@ -58,7 +58,8 @@ export const enableKinesisStreamingDestination: Operation = async (given, contex
   await checkNodes(context);
   const table = await context.tables.update(name, (before) => withDestination(before, asked));
   if (table === undefined) throw tableNotThere(name);
-  // What is written after the answer is sent. Where a group is away, others go on with this.
+  // Activate before responding, so that every later write is forwarded. If a group is unavailable,
+  // a background worker finishes the activation.
   await activate(context, table).catch(() => undefined);
   return {
     TableName: table.name,

@@ -10,10 +10,10 @@ export const executeStatement: Operation = async (given, context) => {
   const parameters = parametersIn(given);
   const isConsistent = given.flag('ConsistentRead') ?? false;
   const token = given.text('NextToken');
-  const wanted = wantedCapacity(given);
+  const capacityLevel = wantedCapacity(given);
   const limit = given.whole('Limit') ?? Infinity;
-  const tellsFailed = tellsFailedIn(given);
+  const returnsOldOnFailure = tellsFailedIn(given);
   const statement = statementOf(text, parameters);
   const position = token === undefined ? beginning : positionIn(token);
-  return execute(context, statement, { isConsistent, limit, wanted, tellsFailed, ...position });
+  return execute(context, statement, { isConsistent, limit, capacityLevel, returnsOldOnFailure, ...position });
 };

@@ -50,11 +50,11 @@ function readOf(table: Table, statement: Select): Read {
   return { key: keyOf(table, one.key).text, attributes: one.key, show };
 }
 
-function askedWrite(statement: Statement, tellsFailed: boolean): Asked<Write> {
+function askedWrite(statement: Statement, returnsOldOnFailure: boolean): Asked<Write> {
   const [isCheck, isInsert] = [statement.is === 'select', statement.is === 'insert'];
   return {
     name: statement.table,
-    in: (table) => ({ ...writeOf(table, statement), isCheck, isInsert, tellsFailed }),
+    in: (table) => ({ ...writeOf(table, statement), isCheck, isInsert, returnsOldOnFailure }),
   };
 }
 

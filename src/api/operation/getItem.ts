@@ -14,7 +14,7 @@ export const getItem: Operation = async (given, context) => {
   const name = given.neededText('TableName');
   const json = given.neededObject('Key');
   const isConsistent = given.flag('ConsistentRead') ?? false;
-  const wanted = wantedCapacity(given);
+  const capacityLevel = wantedCapacity(given);
   checkExpressions(given, ['ProjectionExpression']);
   const key = attributesOf(json);
   const all = expressionsOf(given);
@@ -36,6 +36,6 @@ export const getItem: Operation = async (given, context) => {
   const shown = item && paths ? projected(item, paths) : item;
   return {
     ...(shown && { Item: attributesJson(shown) }),
-    ...consumed(wanted, name, units),
+    ...consumed(capacityLevel, name, units),
   };
 };

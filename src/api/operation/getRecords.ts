@@ -43,7 +43,8 @@ export const getRecords: Operation = async (given, context, { region = described
   const iterator = readIterator(given.neededText('ShardIterator'));
   if (iterator === undefined) throw invalidIterator();
   checkAge(iterator, context.nowMs());
-  // Before its records: one that has ended by now gets no more of them.
+  // The stream's status is read before its records, so a stream that is seen as ended cannot have
+  // gained more.
   const { stream, page } = await readStream(context, iterator.arn, async (found) => ({
     stream: found.stream,
     page: await found.reader.read(iterator.cursor, limit),

@@ -10,15 +10,16 @@ import { iteratorText, shardId, trimmed } from '../stream/shardIterator.ts';
 import { readStream, streamArn } from '../stream/streams.ts';
 
 /**
- * A record has the time at which its write was sent, and writes that wait for a leader land in any order:
- * times along a shard go back by as much as a write is waited for.
+ * A record's timestamp is the time at which its write was sent, and writes that wait for a leader
+ * commit in any order. Timestamps within a shard can therefore go backward by up to the write
+ * timeout.
  */
 const overtakenMs = 15_000;
 const pageMax = 1_000;
 
 const noShard = (): ApiError => notThere('Requested resource not found: Shard does not exist');
 
-/** Undefined: the iterator is of another type. */
+/** Returns undefined unless the iterator type is `AT_TIMESTAMP`. */
 function timeIn(given: Parameters, nowMs: number): number | undefined {
   const atMs = given.timeMs('Timestamp');
   if ((given.neededText('ShardIteratorType') === 'AT_TIMESTAMP') !== (atMs !== undefined))
@@ -29,7 +30,10 @@ function timeIn(given: Parameters, nowMs: number): number | undefined {
 
 const isBefore = (record: StreamRecord, atMs: number): boolean => secondsOf(record) * 1_000 < atMs;
 
-/** By halving: the sequence number of a record of before a time that a later one follows, or the horizon. */
+/**
+ * Binary search for the sequence number of a record that is older than `atMs` and whose successor
+ * is not. Returns the trim horizon if there is none.
+ */
 async function nearTo(atMs: number, reader: Shards, shard: SeenShard): Promise<string> {
   let [low, high] = [BigInt(await reader.horizon(shard)), BigInt(await reader.latest(shard))];
   while (low < high) {
@@ -46,7 +50,10 @@ async function nearTo(atMs: number, reader: Shards, shard: SeenShard): Promise<s
   return String(low);
 }
 
-/** What comes before the first record of this time or a later one. Records are compared by whole seconds. */
+/**
+ * Returns the position just before the first record at or after `atMs`. Timestamps are compared in
+ * whole seconds.
+ */
 async function passedAt(atMs: number, reader: Shards, shard: SeenShard): Promise<string> {
   let passed = await nearTo(atMs - overtakenMs, reader, shard);
   const latest = await reader.latest(shard);
@@ -64,7 +71,7 @@ async function passedAt(atMs: number, reader: Shards, shard: SeenShard): Promise
   return passed;
 }
 
-/** The sequence number after which the reading begins. */
+/** Returns the sequence number after which reading starts. */
 async function passedIn(
   given: Parameters,
   {

@@ -35,7 +35,8 @@ export const importTable: Operation = async (given, context) => {
     plan: () => Promise.resolve({ table: { name, id: table.id } }),
     async tellTable(planned) {
       const { id } = planned.table;
-      // The version before is for whoever fills it: see backup/filling.ts.
+      // The table starts at version 1, because version 0 is reserved for the initial load. See
+      // src/api/backup/filling.ts.
       const made = withJob({ ...table, id, version: 1, isImporting: true }, planned);
       if (!(await context.tables.create(made)) && (await context.tables.find(name))?.id !== id)
         throw inUse(`Table already exists: ${name}`);

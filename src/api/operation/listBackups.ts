@@ -14,7 +14,7 @@ import { nameOfTable, partInArn } from '../table/tableArn.ts';
 
 const pageMax = 100;
 
-/** The oldest first. */
+/** Yields the oldest backup first. */
 async function* backupsAfter(context: Context, after: string): AsyncGenerator<FoundBackup> {
   const making = await backupsBeingMade(context);
   const listed = (await context.archive?.backups.ids()) ?? [];

@@ -5,10 +5,10 @@ import type { Table } from '../table/table.ts';
 
 const summariesMax = 100;
 
-/** The names of the table and of the index that a page ended with. */
+/** Decodes a page token: the table name and index name at which the previous page ended. */
 function placeIn(token: string | undefined): string {
-  const place = Buffer.from(token ?? '', 'base64url').toString();
-  if (token === undefined || /^[\w.-]+ [\w.-]*$/.test(place)) return place;
+  const position = Buffer.from(token ?? '', 'base64url').toString();
+  if (token === undefined || /^[\w.-]+ [\w.-]*$/.test(position)) return position;
   throw validation('Invalid NextToken');
 }
 
@@ -19,7 +19,7 @@ async function tablesOf({ tables }: Context, name: string | undefined): Promise<
   return [table];
 }
 
-/** Of those that have them enabled. */
+/** Lists only the tables and indexes that have Contributor Insights enabled. */
 export const listContributorInsights: Operation = async (given, context) => {
   const asked = given.whole('MaxResults') ?? 0;
   const max = asked > 0 ? asked : summariesMax;
@@ -27,14 +27,14 @@ export const listContributorInsights: Operation = async (given, context) => {
   const all = (await tablesOf(context, given.text('TableName')))
     .flatMap((table) =>
       [undefined, ...watchable(table)].map((index) => {
-        return { table, index, place: `${table.name} ${index?.name ?? ''}` };
+        return { table, index, position: `${table.name} ${index?.name ?? ''}` };
       }),
     )
-    .filter(({ table, index, place }) => (index ?? table).insights?.mode && place > after)
-    .sort((a, b) => (a.place < b.place ? -1 : 1));
+    .filter(({ table, index, position }) => (index ?? table).insights?.mode && position > after)
+    .sort((a, b) => (a.position < b.position ? -1 : 1));
   const page = all.slice(0, max);
   return {
     ContributorInsightsSummaries: page.map(({ table, index }) => insightsSummary(table, index)),
-    ...(all.length > max && { NextToken: Buffer.from(page.at(-1)!.place).toString('base64url') }),
+    ...(all.length > max && { NextToken: Buffer.from(page.at(-1)!.position).toString('base64url') }),
   };
 };

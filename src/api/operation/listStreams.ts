@@ -7,7 +7,10 @@ import { describedRegion, nameOfTable, partInArn, withRegion } from '../table/ta
 
 const pageMax = 100;
 
-/** Those of deleted tables are looked for last: a stream moves there. */
+/**
+ * Reads the streams of deleted tables last, so that a stream is not missed while its table is being
+ * deleted.
+ */
 async function streamsOf(
   context: Context,
   name: string | undefined,

@@ -2,7 +2,7 @@ import type { Operation } from '../context.ts';
 import { arnNotThere } from '../errors.ts';
 import { nameOfResource } from '../table/tags.ts';
 
-/** All in one page: there are no more than 50. */
+/** Returns all tags in one page, because a table has at most 50. */
 export const listTagsOfResource: Operation = async (given, { tables }) => {
   const arn = given.neededText('ResourceArn');
   const table = await tables.find(nameOfResource(arn));

@@ -10,11 +10,11 @@ import {
 
 export const putItem: Operation = async (given, context) => {
   const parameters = replacementParameters(given, 'Item');
-  const { name, attributes: item, returned, tellsFailed, wanted } = parameters;
+  const { name, attributes: item, returnValues, returnsOldOnFailure, capacityLevel } = parameters;
   checkItem(item);
   const { condition, values } = replacementCondition(given);
   const table = await context.tables.get(name);
-  const needsSeen = returned === 'ALL_OLD';
+  const needsOldItem = returnValues === 'ALL_OLD';
   const change = { kind: 'put', item, condition, values } as const;
   const key = keyOfItem(table, item);
   const written = await writeItem(context, {
@@ -22,9 +22,9 @@ export const putItem: Operation = async (given, context) => {
     key,
     change,
     attributes: item,
-    needsSeen,
-    tellsFailed,
-    wanted,
+    needsOldItem,
+    returnsOldOnFailure,
+    capacityLevel,
   });
-  return writeAnswer(parameters, written, needsSeen ? written.before : undefined);
+  return writeAnswer(parameters, written, needsOldItem ? written.before : undefined);
 };

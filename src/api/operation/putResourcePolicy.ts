@@ -16,7 +16,7 @@ export const putResourcePolicy: Operation = async (given, context, caller) => {
   const arn = given.neededText('ResourceArn');
   const expected = given.text('ExpectedRevisionId');
   const holder = holderIn(arn);
-  // What is not there is told of first.
+  // A missing resource is reported before an invalid policy.
   await findPolicy(context, holder);
   const document = checkedPolicy(given.neededText('Policy'), holder);
   const again = { caller, actions: ['PutResourcePolicy'], resource: resourceOf(holder) };

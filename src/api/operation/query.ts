@@ -19,7 +19,7 @@ import { Source } from '../items/readSource.ts';
 import type { Place } from '../items/readSource.ts';
 import type { Table } from '../table/table.ts';
 
-/** Keys are for the condition of keys: a filter comes after it. */
+/** Key attributes belong in the key condition, so a filter must not refer to them. */
 function refuseKeys(given: Parameters, source: Source, { filter }: Shown): void {
   const names = filter === undefined ? [] : attributesIn(filter);
   const key = source.keys.find(({ name }) => names.includes(name));
@@ -30,15 +30,18 @@ function refuseKeys(given: Parameters, source: Source, { filter }: Shown): void 
   );
 }
 
-/** For who selects items of a table as a query would, and reads them elsewhere. */
+/**
+ * Validates a key condition as Query does, for callers such as exports that read the items from
+ * elsewhere.
+ */
 export function checkKeyCondition(
   given: Parameters,
   table: Table,
-  { tests, shown }: { readonly tests: readonly KeyTest[]; readonly shown: Shown },
+  { tests, selection }: { readonly tests: readonly KeyTest[]; readonly selection: Shown },
 ): void {
   const source = new Source(table, undefined, 'Query');
   checkKeyValues(source, keyCondition(tests, source.names));
-  refuseKeys(given, source, shown);
+  refuseKeys(given, source, selection);
 }
 
 function checkStart({ text }: Place, partition: Place, { from, until }: Part): void {
@@ -61,19 +64,19 @@ export const query: Operation = async (given, context) => {
     text === undefined
       ? all.older.keyCondition()
       : all.expressions.condition('KeyConditionExpression', text);
-  const shown = shownIn(given, all, 'QueryFilter');
+  const selection = shownIn(given, all, 'QueryFilter');
   if (read === undefined)
     throw validation(
       'Either the KeyConditions or KeyConditionExpression parameter must be specified in the request.',
     );
-  shown.expressions.finish();
-  const tests = keyTests(read, shown.values);
+  selection.expressions.finish();
+  const tests = keyTests(read, selection.values);
   const source = new Source(await context.tables.get(parameters.name), parameters.index, 'Query');
-  source.check(parameters, shown);
-  source.checkFilter(parameters, shown);
+  source.check(parameters, selection);
+  source.checkFilter(parameters, selection);
   const condition = keyCondition(tests, source.names);
   checkKeyValues(source, condition);
-  refuseKeys(given, source, shown);
+  refuseKeys(given, source, selection);
   let range = keyRange(source, context.items, condition);
   const isSingleItem = parameters.index === undefined && source.names.sort.length === 0;
   if (startKey !== undefined) {
@@ -88,6 +91,6 @@ export const query: Operation = async (given, context) => {
   return readItems(
     context,
     { startKey, ...parameters },
-    { source, parts, isReverse, shown, key, isSingleItem },
+    { source, parts, isReverse, selection, key, isSingleItem },
   );
 };

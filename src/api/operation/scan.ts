@@ -32,7 +32,10 @@ function segmentOf(given: Parameters): Segment {
   return { number, total };
 }
 
-/** Segments are alike: items are spread evenly over all places. */
+/**
+ * Returns the key ranges that remain in a segment. Segments are equal slices of the hash space,
+ * over which items are spread evenly.
+ */
 function partsOf(
   { items }: Context,
   source: Source,
@@ -59,24 +62,24 @@ export const scan: Operation = async (given, context) => {
   const segment = segmentOf(given);
   checkShown(given, parameters, 'ScanFilter');
   const startKey = startKeyIn(given);
-  const shown = shownIn(given, expressionsOf(given), 'ScanFilter');
-  shown.expressions.finish();
+  const selection = shownIn(given, expressionsOf(given), 'ScanFilter');
+  selection.expressions.finish();
   const source = new Source(await context.tables.get(parameters.name), parameters.index, 'Scan');
-  return scanItems(context, { ...parameters, startKey }, { source, shown, segment });
+  return scanItems(context, { ...parameters, startKey }, { source, selection, segment });
 };
 
 interface Scan {
   readonly source: Source;
-  readonly shown: Sight;
+  readonly selection: Sight;
   readonly segment?: Segment;
 }
 
 export function scanItems(
   context: Context,
   parameters: ReadParameters,
-  { source, shown, segment = { number: 0, total: 1 } }: Scan,
+  { source, selection, segment = { number: 0, total: 1 } }: Scan,
 ): Promise<Json> {
-  source.check(parameters, shown);
+  source.check(parameters, selection);
   const parts = partsOf(context, source, parameters, segment);
-  return readItems(context, parameters, { source, parts, isReverse: false, shown });
+  return readItems(context, parameters, { source, parts, isReverse: false, selection });
 }

@@ -50,7 +50,7 @@ function indexIn({ global = [] }: Table, name: string, vector: Float32Array): Ve
   );
 }
 
-/** The vector is told to those alone who name it. */
+/** The vector is returned only if the projection names it. */
 function shownOf(
   { vector: { attribute, dimensions } }: VectorIndex,
   entry: Attributes,

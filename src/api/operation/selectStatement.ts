@@ -20,7 +20,7 @@ import { tokenOf } from './statementToken.ts';
 import type { Position } from './statementToken.ts';
 
 export type Select = Extract<Statement, { is: 'select' }>;
-export type SelectOptions = Position & Pick<ReadParameters, 'isConsistent' | 'limit' | 'wanted'>;
+export type SelectOptions = Position & Pick<ReadParameters, 'isConsistent' | 'limit' | 'capacityLevel'>;
 
 const partitionsPerPage = 10;
 
@@ -55,7 +55,10 @@ export function selectedJson(item: Attributes, paths: readonly Path[]): Json {
   );
 }
 
-/** In reading order. `last` is the stored key with which the previous page ended. */
+/**
+ * Returns the unread ranges in reading order. `last` is the stored key with which the previous page
+ * ended.
+ */
 function remainingRanges(
   partitions: readonly PartitionRead[],
   last: string | undefined,
@@ -69,12 +72,12 @@ function remainingRanges(
   return [...resumed.filter((range) => !isEmptyRange(range)), ...all.slice(at + 1).flat()];
 }
 
-function pageWithToken(page: Json, { passed }: Position, partitions: number): Json {
+function pageWithToken(page: Json, { partitionsRead }: Position, partitions: number): Json {
   const { Items, LastEvaluatedKey, ConsumedCapacity } = page;
   const response = { Items, ...(ConsumedCapacity !== undefined && { ConsumedCapacity }) };
   if (LastEvaluatedKey !== undefined)
-    return { ...response, LastEvaluatedKey, NextToken: tokenOf(passed, LastEvaluatedKey) };
-  const next = passed + partitionsPerPage;
+    return { ...response, LastEvaluatedKey, NextToken: tokenOf(partitionsRead, LastEvaluatedKey) };
+  const next = partitionsRead + partitionsPerPage;
   return next < partitions ? { ...response, NextToken: tokenOf(next, undefined) } : response;
 }
 
@@ -85,24 +88,24 @@ export async function select(context: Context, statement: Select, o: SelectOptio
   const { names } = source;
   const plan = planSelect(source, context.items, statement);
   checkOrder(statement, names, plan?.length);
-  const shown: Sight = { values, filter: { op: 'and', of: where }, paths, project: selectedJson };
+  const selection: Sight = { values, filter: { op: 'and', of: where }, paths, project: selectedJson };
   const parameters = { ...o, name: table, index, select: undefined };
   if (plan === undefined)
-    return pageWithToken(await scanItems(context, parameters, { source, shown }), o, 0);
+    return pageWithToken(await scanItems(context, parameters, { source, selection }), o, 0);
 
-  source.check(parameters, shown);
-  source.checkFilter(parameters, shown);
+  source.check(parameters, selection);
+  source.checkFilter(parameters, selection);
   const isDescending = (name: string): boolean =>
     order.some((each) => each.path[0] === name && each.isReverse);
   const ordered = names.partition.some(isDescending) ? plan.toReversed() : plan;
   const isReverse = names.sort.some(isDescending);
   const last = o.startKey && source.start(context.items, o.startKey).text;
   const parts = remainingRanges(
-    ordered.slice(o.passed, o.passed + partitionsPerPage),
+    ordered.slice(o.partitionsRead, o.partitionsRead + partitionsPerPage),
     last,
     isReverse,
   );
   const key = plan.length === 1 ? plan[0]!.key : undefined;
-  const reading = { source, parts, isReverse, shown, key, isStatement: true };
+  const reading = { source, parts, isReverse, selection, key, isStatement: true };
   return pageWithToken(await readItems(context, parameters, reading), o, plan.length);
 }

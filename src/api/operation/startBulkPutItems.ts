@@ -8,10 +8,10 @@ import { withJob } from '../transfer/tableJobs.ts';
 
 export const startBulkPutItems: Operation = async (given, context) => {
   const name = nameOfTable(given.neededText('TableName'));
-  const input = given.inner('InputS3Configuration')!;
-  checkPlace(input, 'S3KeyPrefix', false);
+  const inputConfig = given.inner('InputS3Configuration')!;
+  checkPlace(inputConfig, 'S3KeyPrefix', false);
   checkPlace(given.inner('OutputS3Configuration')!, 'S3KeyPrefix', true);
-  checkFormats(input, ['InputFormat', 'InputCompressionType']);
+  checkFormats(inputConfig, ['InputFormat', 'InputCompressionType']);
   const job = await beginJob(context, given, {
     kind: 'bulk',
     operation: 'StartBulkPutItems',

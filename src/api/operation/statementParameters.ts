@@ -1,7 +1,7 @@
-/** What requests with PartiQL statements have in common. */
+/** Parameters shared by the requests that contain PartiQL statements. */
 import type { Parameters } from '../input/parameters.ts';
 
-/** Values for the question marks of a statement, as AWS writes them in JSON. */
+/** The values for a statement's `?` placeholders, in DynamoDB JSON. */
 export const parametersIn = (given: Parameters): readonly unknown[] =>
   given.list('Parameters') ?? [];
 

@@ -1,33 +1,40 @@
-/** Where a SELECT goes on. What must hold: whoever makes a token up reads no more by it than without. */
+/**
+ * The `NextToken` of a PartiQL SELECT, which encodes where the next page starts.
+ *
+ * Invariant: a forged token gives no access beyond what the statement already has.
+ */
 import { attributesOf } from '../../item/json.ts';
 import { checkAttributeTypes } from '../../item/jsonTypes.ts';
 import type { Attributes } from '../../item/value.ts';
 import { validation } from '../errors.ts';
 
 export interface Position {
-  /** So many of the partition keys that the statement names were read by earlier pages. */
-  readonly passed: number;
+  /** How many of the partition keys that the statement names were read by earlier pages. */
+  readonly partitionsRead: number;
   readonly startKey: Attributes | undefined;
 }
 
-export const beginning: Position = { passed: 0, startKey: undefined };
+export const beginning: Position = { partitionsRead: 0, startKey: undefined };
 
-/** `key`: the one that the page ended with, as JSON; undefined: it ended with a partition. */
-export function tokenOf(passed: number, key: unknown): string {
-  return Buffer.from(JSON.stringify(passed === 0 ? key : [passed, key])).toString('base64url');
+/**
+ * `key` is the last key of the page as JSON, or undefined if the page ended at a partition
+ * boundary.
+ */
+export function tokenOf(partitionsRead: number, key: unknown): string {
+  return Buffer.from(JSON.stringify(partitionsRead === 0 ? key : [partitionsRead, key])).toString('base64url');
 }
 
 export function positionIn(token: string): Position {
   try {
     const json: unknown = JSON.parse(Buffer.from(token, 'base64url').toString());
-    const [passed, key] = (Array.isArray(json) ? json : [0, json]) as [number, unknown];
-    if (Number.isInteger(passed) && passed >= 0) {
-      if (passed > 0 && key === null) return { passed, startKey: undefined };
+    const [partitionsRead, key] = (Array.isArray(json) ? json : [0, json]) as [number, unknown];
+    if (Number.isInteger(partitionsRead) && partitionsRead >= 0) {
+      if (partitionsRead > 0 && key === null) return { partitionsRead, startKey: undefined };
       checkAttributeTypes(key);
-      return { passed, startKey: attributesOf(key) };
+      return { partitionsRead, startKey: attributesOf(key) };
     }
   } catch {
-    // It is told below.
+    // Fall through to the error below.
   }
   throw validation('Invalid NextToken');
 }

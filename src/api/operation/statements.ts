@@ -1,6 +1,7 @@
 /**
- * A PartiQL statement is done by what does the other operations. What must hold: a write is of one item,
- * which the statement names by its whole key.
+ * Executes PartiQL statements through the same code as the other item operations.
+ *
+ * Invariant: a write affects one item, which the statement identifies by its full key.
  */
 import type { Change } from '../../item/change.ts';
 import type { Condition } from '../../item/expressions/tree.ts';
@@ -22,9 +23,9 @@ import { checkUpdate, returnedOf } from './updateItem.ts';
 import { InvalidMember } from '../transaction/members.ts';
 import type { Table } from '../table/table.ts';
 
-/** What a request says beside its statement. */
+/** The options that a request specifies in addition to its statement. */
 export interface StatementOptions extends SelectOptions {
-  readonly tellsFailed: boolean;
+  readonly returnsOldOnFailure: boolean;
 }
 
 type Of<K extends Statement['is']> = Extract<Statement, { is: K }>;
@@ -32,7 +33,7 @@ type Of<K extends Statement['is']> = Extract<Statement, { is: K }>;
 const allOf = (of: readonly Condition[]): Condition | undefined =>
   of.length > 1 ? { op: 'and', of } : of[0];
 
-/** Undefined: the statement may mean several items. */
+/** Returns undefined if the WHERE clause can match more than one item. */
 export const oneItemIn = (table: Table, { where, values }: Of<'select' | 'update' | 'delete'>) =>
   itemIn(
     where,
@@ -53,7 +54,7 @@ const isThere = (table: Table, is: boolean): Condition => {
 interface Write {
   readonly key: string;
   readonly change: Change;
-  /** The item, or its key. */
+  /** The item or its key. */
   readonly attributes: Attributes;
 }
 
@@ -63,7 +64,7 @@ function insertOf(table: Table, { item, values }: Of<'insert'>): Write {
   return { key: keyOfItem(table, item), change, attributes: item };
 }
 
-/** An item that is not there is no match, and is not made. */
+/** A missing item fails the condition, and is not created. */
 function updateOf(table: Table, statement: Of<'update'>): Write {
   const { update, values } = statement;
   const { key, others } = itemOf(table, statement);
@@ -73,7 +74,7 @@ function updateOf(table: Table, statement: Of<'update'>): Write {
   return { key: text, attributes: key, change: { kind: 'update', key, update, condition, values } };
 }
 
-/** An item that is not there is deleted already, whatever else was asked of it. */
+/** Deleting a missing item succeeds, whatever the other conditions are. */
 function deletionOf(table: Table, statement: Of<'delete'>): Write {
   const { key, others } = itemOf(table, statement);
   const rest = allOf(others);
@@ -86,7 +87,7 @@ function deletionOf(table: Table, statement: Of<'delete'>): Write {
   };
 }
 
-/** What `EXISTS` asks for; nothing is deleted. */
+/** The condition check for `EXISTS`. It has the form of a delete, but deletes nothing. */
 function checkOf(table: Table, statement: Of<'select'>): Write {
   const { key, others = [] } = oneItemIn(table, statement) ?? {};
   if (key === undefined || others.length === 0)
@@ -117,9 +118,9 @@ export async function execute(
   const write = { table, ...writeOf(table, statement) };
   const writing = writeItem(context, {
     ...write,
-    needsSeen: returned !== undefined,
-    tellsFailed: o.tellsFailed,
-    wanted: o.wanted,
+    needsOldItem: returned !== undefined,
+    returnsOldOnFailure: o.returnsOldOnFailure,
+    capacityLevel: o.capacityLevel,
   });
   const written = await writing.catch((error: unknown): never => {
     const isTaken = statement.is === 'insert' && error instanceof ApiError;
@@ -129,6 +130,6 @@ export async function execute(
   const shown = returnedOf(returned, written, update);
   return {
     Items: shown === undefined ? [] : [attributesJson(shown)],
-    ...consumed(o.wanted, table.name, written.units),
+    ...consumed(o.capacityLevel, table.name, written.units),
   };
 }

@@ -38,7 +38,7 @@ function changeIn(given: Parameters, kind: Kind, attributes: Attributes): Change
 function keyIn(table: Table, change: Change, attributes: Attributes): string {
   const key = change.kind === 'put' ? keyOfItem(table, attributes) : keyOf(table, attributes).text;
   if (change.kind === 'update') checkUpdate(table, change.update, change.values);
-  // What no index can have is refused whatever its condition says.
+  // An invalid index key is rejected regardless of the condition.
   indexed(change, indexingOf(table, key, 0));
   return key;
 }
@@ -50,7 +50,7 @@ function askedIn(item: Parameters): Asked<Write> {
   const of = kind === 'Put' ? 'Item' : 'Key';
   const expressions = [...(kind === 'Update' ? ['UpdateExpression'] : []), 'ConditionExpression'];
   const given = item.inner(kind)!.only([of, ...expressions, ...ofAll]);
-  const { name, attributes, tellsFailed } = writeParameters(given, of, expressions);
+  const { name, attributes, returnsOldOnFailure } = writeParameters(given, of, expressions);
   const change = changeIn(given, kind, attributes);
   const isCheck = kind === 'ConditionCheck';
   return {
@@ -59,7 +59,7 @@ function askedIn(item: Parameters): Asked<Write> {
       key: keyIn(table, change, attributes),
       change,
       isCheck,
-      tellsFailed,
+      returnsOldOnFailure,
       attributes,
     }),
   };

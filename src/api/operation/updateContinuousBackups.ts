@@ -14,7 +14,7 @@ export const updateContinuousBackups: Operation = async (given, context) => {
     const { recovery: _, ...without } = before;
     if (asked.flag('PointInTimeRecoveryEnabled') !== true) return without;
     archiveOf(context);
-    // Its past would begin with a part of its items.
+    // The table is still being loaded, so its history would start with only some of its items.
     if (!isServed(before))
       throw noSuch(
         'ContinuousBackupsUnavailableException',

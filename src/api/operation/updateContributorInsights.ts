@@ -21,7 +21,7 @@ export const updateContributorInsights: Operation = async (given, { tables, nowM
   if (table === undefined) throw tableNotThere(name);
   return {
     ...insightsSummary(table, indexNamed(table, indexName)),
-    // It is changed already; AWS makes its clients wait for it, and they do.
+    // The change is already complete, but clients expect the transitional status that AWS returns.
     ContributorInsightsStatus: isEnabled ? 'ENABLING' : 'DISABLING',
   };
 };

@@ -34,13 +34,13 @@ export function checkUpdate(table: Table, update: Update, values: Attributes): v
 }
 
 export function returnedOf(
-  returned: string | undefined,
+  returnValues: string | undefined,
   { before, after }: Written,
   update = nothing,
 ): Attributes | undefined {
-  const item = returned?.endsWith('_OLD') === true ? before : after;
-  if (returned === undefined || returned === 'NONE' || item === undefined) return undefined;
-  if (returned.startsWith('ALL_')) return item;
+  const item = returnValues?.endsWith('_OLD') === true ? before : after;
+  if (returnValues === undefined || returnValues === 'NONE' || item === undefined) return undefined;
+  if (returnValues.startsWith('ALL_')) return item;
   const changed = projected(item, pathsOf(update));
   return changed.size === 0 ? undefined : changed;
 }
@@ -66,7 +66,7 @@ export const updateItem: Operation = async (given, context) => {
   const parameters = withErrorPrefix(() =>
     writeParameters(given, 'Key', ['UpdateExpression', 'ConditionExpression']),
   );
-  const { name, attributes, returned, tellsFailed, wanted } = parameters;
+  const { name, attributes, returnValues, returnsOldOnFailure, capacityLevel } = parameters;
   const { update, condition, values } = withErrorPrefix(() => updateExpressions(given));
   const table = await context.tables.get(name);
   const { text: place, key } = keyOf(table, attributes);
@@ -76,16 +76,16 @@ export const updateItem: Operation = async (given, context) => {
     key: place,
     attributes,
     change: { kind: 'update', key, update, condition, values },
-    needsSeen: returned !== undefined && returned !== 'NONE',
-    tellsFailed,
-    wanted,
+    needsOldItem: returnValues !== undefined && returnValues !== 'NONE',
+    returnsOldOnFailure,
+    capacityLevel,
   });
   const written = await writing.catch((error: unknown): never => {
-    // Actions have other words for it than expressions.
+    // The legacy `AttributeUpdates` parameter has a different message for this error.
     const isOlder = given.has('AttributeUpdates') && error instanceof Refused;
     throw isOlder && error.message === wrongType
       ? validation('Type mismatch for attribute to update')
       : error;
   });
-  return writeAnswer(parameters, written, returnedOf(returned, written, update));
+  return writeAnswer(parameters, written, returnedOf(returnValues, written, update));
 };

@@ -7,7 +7,7 @@ export const updateKinesisStreamingDestination: Operation = async (given, contex
     .inner('UpdateKinesisStreamingConfiguration')
     ?.text('ApproximateCreationDateTimePrecision');
   const named = await changeActive(context, given, {
-    what: 'UPDATE',
+    operation: 'UPDATE',
     change(table, live) {
       if (precision === undefined || precision === (live.precision ?? 'MILLISECOND'))
         throw validation(

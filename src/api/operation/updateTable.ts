@@ -36,7 +36,7 @@ function withBilling(table: Table, asked: BillingAsked, nowMs: number): Table {
   if (asked.mode === undefined && asked.units === undefined) return table;
   const before = table.throughput;
   const mode = asked.mode ?? (before === undefined ? 'PAY_PER_REQUEST' : 'PROVISIONED');
-  // A table that has units keeps them where only the mode is told again.
+  // A provisioned table keeps its throughput if the request only repeats the billing mode.
   if (mode === 'PROVISIONED' && asked.units === undefined && before !== undefined) return table;
   const { throughput } = throughputOf({ ...asked, mode });
   if (throughput === undefined)
@@ -49,7 +49,10 @@ function withBilling(table: Table, asked: BillingAsked, nowMs: number): Table {
   return toProvisioned(table, changedThroughput(before, throughput, nowMs));
 }
 
-/** Units may come with those of indexes, and a switch of the billing mode with anything. */
+/**
+ * A throughput change may be combined with index throughput changes, but not with creating or
+ * deleting an index. A switch of billing mode may be combined with anything.
+ */
 function refuseUnitsWithWork(table: Table, { units }: BillingAsked, updates?: IndexUpdates): void {
   if (table.throughput === undefined || units === undefined) return;
   if (updates?.all.some(({ kind }) => kind !== 'change'))
@@ -62,12 +65,16 @@ function withClass(table: Table, tableClass: string | undefined, nowMs: number):
   return withChange({ ...table, tableClass, tableClassMs: nowMs }, 'tableClass', nowMs);
 }
 
-/** Indexes are paid for as their table is: on demand, or each by units that it was given. */
+/**
+ * Indexes use their table's billing mode: either all are on demand, or each has provisioned
+ * throughput.
+ */
 function withIndexBilling(table: Table, before: Table, updates: IndexUpdates | undefined): Table {
   const { throughput, global } = table;
   if (global === undefined) return table;
   if (throughput === undefined) return { ...table, global: global.map(toOnDemand) };
-  // Another region may have made a vector index while this one provisioned the table.
+  // Another region may have created a vector index while this region switched the table to
+  // provisioned mode.
   if (before.throughput === undefined)
     checkUnits({ throughput, global: global.filter(isVectorIndex) });
   const isChanged = (name: string): boolean =>
@@ -84,7 +91,7 @@ function updating(table: Table, nowMs: number, updates?: IndexUpdates): Json {
   return { ...tableDescription(table, { nowMs, changed }), TableStatus: 'UPDATING' };
 }
 
-/** The table itself stays as it is meanwhile. */
+/** The table's own status does not change while its encryption key is updated. */
 const rekeying = (table: Table, nowMs: number): Json => ({
   ...tableDescription(table, { nowMs }),
   SSEDescription: { Status: 'UPDATING' },
@@ -142,9 +149,11 @@ export const updateTable: Operation = async (given, context) => {
   if (table === undefined) throw tableNotThere(name);
   if (table.global?.some(({ work }) => work !== undefined))
     context.later((signal) => workOnIndexes(context, name, signal));
-  // What is written after the answer is in the stream. Where a group is away, others go on with this.
+  // Fence the groups before responding, so that every later write is in the stream. If a group is
+  // unavailable, a background worker finishes the change.
   if (stream !== undefined) await tellGroups(context, table).catch(() => undefined);
-  // It is changed already; AWS makes its clients wait for it, and they do. Until then units are the old ones.
+  // The change is already complete, but clients expect AWS's response: a transitional status, with
+  // the old throughput.
   const told = table.throughput && throughput ? { ...table, throughput } : table;
   const isKeyAlone = kmsKey !== undefined && changes.length === 1;
   if (isKeyAlone) return { TableDescription: rekeying(told, nowMs()) };

@@ -1,6 +1,8 @@
 /**
- * The streams of deleted tables: items of one partition say which there are, and the archive has their records. What
- * must hold: a stream stands here before the record of its table says so.
+ * The retained streams of deleted tables. They are listed as items of one partition, and their
+ * records are in the archive.
+ *
+ * Invariant: a stream is listed here before its table's metadata marks it as retained.
  */
 import { severalText } from '../../item/change.ts';
 import { keptPrefix } from '../../services/backup/keptStream.ts';
@@ -10,30 +12,30 @@ import { hasPassed } from '../jobs/agreedTime.ts';
 import type { Context } from '../context.ts';
 import type { Stream, Table } from '../table/table.ts';
 
-/** So long records are kept, and a stream that has ended. */
-export const keptMs = 86_400_000;
+/** How long stream records and ended streams are retained. */
+export const retentionMs = 86_400_000;
 const streamsAtOnce = 100;
 const prefix = partitionPrefix(ownId('keptStreams'), '');
 
-/** What readers of a stream are told of its table. */
+/** The table metadata that readers of a stream need. */
 export type StreamedTable = Pick<Table, 'name' | 'partition' | 'sort'>;
 
 export interface KeptStream {
   readonly table: StreamedTable;
-  /** It has ended. */
+  /** Always `DISABLED`. */
   readonly stream: Stream;
-  /** The object of the archive that lists its shards. */
+  /** The name of the archive object that lists the stream's shards. */
   readonly shards: string;
 }
 
 const keyOf = ({ table, stream }: KeptStream): string =>
   `${prefix}${table.name}/${stream.createdMs}`;
 
-const lastMs = ({ stream }: KeptStream): number => stream.endedMs! + keptMs;
+const lastMs = ({ stream }: KeptStream): number => stream.endedMs! + retentionMs;
 
 const isOver = ({ nowMs }: Context, kept: KeptStream): boolean => nowMs() > lastMs(kept);
 
-/** The first one stands. */
+/** Does nothing if the stream is already listed. */
 export async function addKept({ items }: Context, kept: KeptStream): Promise<void> {
   await items.change(
     keyOf(kept),
@@ -41,7 +43,7 @@ export async function addKept({ items }: Context, kept: KeptStream): Promise<voi
   );
 }
 
-/** `label`: as its ARN has it. */
+/** `label` is the stream label from the ARN. */
 export async function findKept(
   context: Context,
   { table, label }: { readonly table: string; readonly label: string },
@@ -63,7 +65,7 @@ async function allKept({ items }: Context, begin: string): Promise<readonly Kept
   }
 }
 
-/** `table`: of those alone that had this name. */
+/** If `table` is given, lists only the streams of tables that had this name. */
 export async function listKept(
   context: Context,
   table: string | undefined,

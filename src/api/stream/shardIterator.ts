@@ -1,6 +1,8 @@
 /**
- * Where a reader is in a shard, as a text that any endpoint can go on from. What must hold: whoever makes one
- * up reads nothing but the stream that it names, and needs the rights for that.
+ * Shard iterators: a reader's position in a shard, encoded so that any endpoint can resume from it.
+ *
+ * Invariant: a forged iterator can read only the stream that it names, and requires the rights to
+ * that stream.
  */
 import { z } from 'zod/v3';
 import type { Cursor, SeenShard } from '../../services/requests/shardReader.ts';
@@ -16,19 +18,21 @@ const iteratorSchema = z.object({
     after: count,
     last: count.optional(),
     generation: count,
+    /** The sequence number after which reading resumes. */
     passed: z.string().regex(/^\d{21}$/),
   }),
 });
 
 export interface ShardIterator {
   readonly arn: string;
+  /** When the iterator was created. */
   readonly madeMs: number;
   readonly cursor: Cursor;
 }
 
 const lifeMs = 15 * 60_000;
 
-/** In their order a parent comes before its children. */
+/** IDs sort so that a parent shard comes before its children. */
 export const shardId = ({ group, after }: Pick<SeenShard, 'group' | 'after'>): string =>
   `shardId-${String(after).padStart(20, '0')}-${group.toString(16).padStart(8, '0')}`;
 

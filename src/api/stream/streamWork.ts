@@ -1,6 +1,10 @@
 /**
- * Streams begin and end, and their records leave after a day. What must hold: a stream is said to have begun,
- * or ended, once all groups know; any endpoint can go on where another one has stopped.
+ * Background work for streams: completes their enabling and disabling, and trims records after a
+ * day.
+ *
+ * Invariants:
+ * - A stream is reported as enabled or disabled only after all groups enforce the change.
+ * - Any endpoint can resume the work of another.
  */
 import { forEachGroup } from '../../services/requests/lineage.ts';
 import { hasPassed } from '../jobs/agreedTime.ts';
@@ -9,14 +13,17 @@ import { raiseFence } from '../jobs/fence.ts';
 import { forward } from '../kinesis/forwarding.ts';
 import type { Stream, Table } from '../table/table.ts';
 import { forEachTable } from '../jobs/tableRounds.ts';
-import { keptMs } from './keptStreams.ts';
+import { retentionMs } from './keptStreams.ts';
 import { liveStream, readerOf } from './streams.ts';
 import { trimAll, trimOld } from './trimming.ts';
 
 const tablesMs = 1_000;
 const trimMs = 60_000;
 
-/** Unless somebody else has changed it meanwhile. `after`: none, or one. */
+/**
+ * Replaces a stream unless its status has changed concurrently. `after` has one element, or none to
+ * remove the stream.
+ */
 async function replace(
   { tables }: Context,
   { name }: Table,
@@ -30,11 +37,15 @@ async function replace(
   });
 }
 
-/** Throws `Unavailable` beside a node of an earlier version: the table would take no write with a stream. */
+/**
+ * Throws `Unavailable` if a node runs a version without stream support, because the table would
+ * then reject every write.
+ */
 export async function checkNodes({ transactions }: Context): Promise<void> {
   await transactions.steps.ask({ is: 'mark' }, () => 1);
 }
 
+/** Completes a pending stream change: fences the groups, and then stores the final status. */
 export async function tellGroups(context: Context, table: Table): Promise<void> {
   const stream = liveStream(table);
   if (table.status !== 'ACTIVE' || stream === undefined || stream.status === 'ENABLED') return;
@@ -52,19 +63,19 @@ export function removeRecords(context: Context, table: Table, stream: Stream): P
 }
 
 async function trimStream(context: Context, table: Table, stream: Stream): Promise<void> {
-  if (await hasPassed(context, (stream.endedMs ?? Infinity) + keptMs)) {
+  if (await hasPassed(context, (stream.endedMs ?? Infinity) + retentionMs)) {
     await removeRecords(context, table, stream);
     return replace(context, table, stream, []);
   }
   const reader = readerOf(context, table, stream);
   await forEachGroup(context.items, table.id, (group) =>
-    trimOld(context, reader, { group, keptMs }),
+    trimOld(context, reader, { group, retentionMs }),
   );
 }
 
 async function trimTable(context: Context, table: Table): Promise<void> {
   for (const stream of table.streams ?? [])
-    if (table.status === 'ACTIVE' && stream.createdMs < context.nowMs() - keptMs)
+    if (table.status === 'ACTIVE' && stream.createdMs < context.nowMs() - retentionMs)
       await trimStream(context, table, stream).catch(context.failed);
 }
 

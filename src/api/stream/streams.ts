@@ -1,6 +1,10 @@
 /**
- * The streams of a table, as its record has them. What must hold: at most one is written to; it begins and
- * ends with a version of its table, so that no group records one write and leaves out a later one.
+ * The streams in a table's metadata.
+ *
+ * Invariants:
+ * - At most one stream receives records.
+ * - A stream starts and ends at a table version, so no group records one write and then omits a
+ *   later one.
  */
 import type { Streaming, StreamView } from '../../item/streamRecord.ts';
 import { keptShards } from '../../services/backup/keptStream.ts';
@@ -22,7 +26,7 @@ export const labelOf = ({ createdMs }: Stream): string =>
 export const streamArn = ({ name }: StreamedTable, stream: Stream): string =>
   `${arnOf(name)}/stream/${labelOf(stream)}`;
 
-/** The one that some group may write to. */
+/** The stream to which some group may still write, if any. */
 export function liveStream({ streams }: Table): Stream | undefined {
   const latest = streams?.at(-1);
   return latest?.status === 'DISABLED' ? undefined : latest;
@@ -41,7 +45,10 @@ export function streamingOf(table: Table): Streaming | undefined {
   };
 }
 
-/** null: there is to be none; undefined: the request does not say. */
+/**
+ * Returns null if the request disables the stream, and undefined if it has no
+ * `StreamSpecification`.
+ */
 export function viewAsked(given: Parameters): StreamView | null | undefined {
   const asked = given.inner('StreamSpecification');
   if (asked === undefined) return undefined;
@@ -56,12 +63,12 @@ export function viewAsked(given: Parameters): StreamView | null | undefined {
 
 type Making = Pick<Context, 'newId' | 'nowMs'>;
 
-/** Of a table that is made with it. */
+/** The stream of a table that is created with a stream enabled. */
 export function firstStream(view: StreamView, { newId, nowMs }: Making): Stream {
   return { id: newId(), view, createdMs: nowMs(), status: 'ENABLED', since: 0 };
 }
 
-/** Its groups are still to be told: see streamWork.ts. */
+/** Starts enabling or disabling a stream. streamWork.ts then fences the groups. */
 export function withStream(table: Table, view: StreamView | null, making: Making): Table {
   const { streams = [], name } = table;
   const live = liveStream(table);
@@ -80,7 +87,7 @@ export function withStream(table: Table, view: StreamView | null, making: Making
   }
   if (live !== undefined)
     throw validation(`Table already has an enabled stream: TableName: ${name}`);
-  // It is known by this time.
+  // The creation time is the stream's label, so it must be unique within the table.
   const createdMs = Math.max(making.nowMs(), (streams.at(-1)?.createdMs ?? 0) + 1);
   const begun: Stream = {
     ...firstStream(view, making),
@@ -91,7 +98,7 @@ export function withStream(table: Table, view: StreamView | null, making: Making
   return { ...table, version, streams: [...streams, begun] };
 }
 
-/** A part of its table's description. */
+/** The stream fields of a table description. */
 export function latestDescription(table: Table): Json {
   const latest = table.streams?.at(-1);
   if (latest === undefined) return {};
@@ -113,7 +120,7 @@ export interface FoundStream {
   readonly reader: Shards;
 }
 
-/** Without an archive they go with their table. */
+/** Without an archive, the streams of a table are deleted with it. */
 export const readableStreams = (
   { archive }: Context,
   { status, streams = [] }: Table,
@@ -136,7 +143,10 @@ async function findStream(context: Context, arn: string): Promise<FoundStream> {
   return { ...kept, reader };
 }
 
-/** Where the groups of its table go meanwhile, it is read from the archive. */
+/**
+ * Calls `read` on the stream. If the table's groups are dropped meanwhile, retries from the
+ * archive.
+ */
 export async function readStream<T>(
   context: Context,
   arn: string,

@@ -1,4 +1,4 @@
-/** Records of streams and of destinations leave their groups, the oldest first. */
+/** Deletes stream records and Kinesis destination records from their groups, oldest first. */
 import type { ShardReader } from '../../services/requests/shardReader.ts';
 import { agreedMs } from '../jobs/agreedTime.ts';
 import type { WallClocks } from '../jobs/agreedTime.ts';
@@ -7,14 +7,14 @@ export async function trimAll(reader: ShardReader, group: number): Promise<void>
   while (await reader.trim(group, Infinity));
 }
 
-/** The region is asked for its time only where a record is too old by this endpoint's. */
+/** Queries the region's time only if a record has expired according to the local clock. */
 export async function trimOld(
   clocks: WallClocks,
   reader: ShardReader,
-  { group, keptMs }: { readonly group: number; readonly keptMs: number },
+  { group, retentionMs }: { readonly group: number; readonly retentionMs: number },
 ): Promise<void> {
   const [oldest] = (await reader.oldest(group, 1)).records;
-  if (oldest === undefined || oldest.atMs >= clocks.nowMs() - keptMs) return;
-  const beforeMs = (await agreedMs(clocks)) - keptMs;
+  if (oldest === undefined || oldest.atMs >= clocks.nowMs() - retentionMs) return;
+  const beforeMs = (await agreedMs(clocks)) - retentionMs;
   while (await reader.trim(group, beforeMs));
 }

@@ -1,7 +1,11 @@
 /**
- * The items of a transaction, whether it reads or writes, before any group hears of them. What must hold:
- * what is wrong with the request refuses it; what is wrong with an item in its table cancels it, with a
- * reason for the first such item.
+ * Validates the items (members) of a read or write transaction and charges capacity for them,
+ * before any group is contacted.
+ *
+ * Invariants:
+ * - A malformed request is rejected as a whole.
+ * - An item that is invalid for its table cancels the transaction, with a reason for the first such
+ *   item.
  */
 import { Refused } from '../../item/refused.ts';
 import type { Attributes } from '../../item/value.ts';
@@ -23,14 +27,14 @@ export class InvalidMember extends Refused {}
 
 interface Keyed {
   readonly key: string;
-  /** The item, or its key. */
+  /** The item or its key. */
   readonly attributes: Attributes;
 }
 
 export interface Asked<T extends Keyed> {
-  /** Of its table, as the request has it. */
+  /** The table name as written in the request. */
   readonly name: string;
-  /** Throws where it does not fit the table. */
+  /** Resolves the member against its table's definition. Throws if it is invalid for that table. */
   readonly in: (table: Table) => T;
 }
 
@@ -55,14 +59,17 @@ function memberOf<T extends Keyed>(asked: Asked<T>, table: Table): Member<T> | A
   } catch (thrown) {
     if (thrown instanceof InvalidMember) throw thrown;
     const error = thrown instanceof Refused ? validation(thrown.message) : thrown;
-    // An empty key is no key of any table.
+    // An empty key is invalid for every table, so it rejects the whole request.
     if (!(error instanceof ApiError) || error.message.includes('cannot contain an empty'))
       throw error;
     return error;
   }
 }
 
-/** Another endpoint may have told already that a strong table is a plain one again. */
+/**
+ * Rereads strongly consistent global tables, because another endpoint may already have reported
+ * that one is a regular table again.
+ */
 async function asTheyAre(
   tables: Context['tables'],
   known: readonly Table[],
@@ -87,38 +94,44 @@ export async function membersOf<T extends Keyed>(
 
 export interface Paid {
   readonly meter: Meter;
+  /** The capacity charge to send with the request, for admission at the partition. */
   readonly toll: Toll | undefined;
-  /** Its partition could not pay the toll; gives what the client is told. */
+  /**
+   * Call this if the partition throttled the request. Refunds the charge and returns the client's
+   * error.
+   */
   readonly unpaid: () => ApiError;
-  /** `units`: all that the item has consumed. */
+  /** Charges the remainder. `units` is the total that the item consumed. */
   readonly settle: (units: number) => void;
 }
 
-/** Each table pays the least that its items can cost. */
+/** Charges each table the minimum cost of its items. */
 export async function payFor<M extends Member>(
   context: Context,
   members: readonly M[],
-  { kind, leastOf }: { readonly kind: Paying['kind']; readonly leastOf: (member: M) => number },
+  { kind, minUnitsOf }: { readonly kind: Paying['kind']; readonly minUnitsOf: (member: M) => number },
 ): Promise<readonly (M & Paid)[]> {
   const pay = async (member: M): Promise<M & Paid> => {
     const meter = new Meter(context, { table: member.table, kind, key: member.attributes });
     if (kind === 'write' && chargesIndexes(context, member.table))
       await checkIndexesCanPay(context, member.table, member.attributes);
-    const [group, least] = [context.items.groupOf(member.key), leastOf(member)];
+    const [group, least] = [context.items.groupOf(member.key), minUnitsOf(member)];
     const toll = await meter.toll({ group, units: least });
     const settle = (units: number): void => meter.owe(group, Math.max(0, units - least));
     return { meter, toll, settle, unpaid: () => meter.unpaid(), ...member };
   };
   const all = await Promise.all(members.map((member) => pay(member).catch(unlessThrottled)));
-  // Kept, it would be paid again at each retry, and a large transaction might never have enough.
+  // Refund the other members. Otherwise every retry would be charged again, and a large transaction
+  // might never have enough capacity.
   if (all.some((each) => each instanceof ApiError))
     for (const each of all) if (!(each instanceof ApiError)) each.meter.giveBack();
   return withTollsJoined(context, allOrCancelled<M & Paid>(all), kind);
 }
 
 /**
- * What costs a partition more than it has at once is admitted as one request, by its first item: one by one the
- * last items would always be throttled for the first.
+ * If a partition's items together cost more than its burst limit, admits them as one request that
+ * is charged to the first item. Admitted one by one, the first items would always use up the
+ * capacity that the last ones need.
  */
 function withTollsJoined<M extends Member & Paid>(
   { items }: Context,
@@ -143,7 +156,10 @@ function withTollsJoined<M extends Member & Paid>(
   });
 }
 
-/** `units`: of each member. A table that is named by its ARN too is told as it was named first. */
+/**
+ * Sums the members' `units` by table. A table that is named both by name and by ARN is reported as
+ * it was first named.
+ */
 export function byTable(
   members: readonly Member[],
   units: readonly Units[],

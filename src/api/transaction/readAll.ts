@@ -1,4 +1,4 @@
-/** What TransactGetItems and an ExecuteTransaction that reads have in common. */
+/** Read transactions, shared by TransactGetItems and ExecuteTransaction. */
 import { attributesBytes } from '../../item/size.ts';
 import { readStored } from '../../item/storedText.ts';
 import type { Attributes } from '../../item/value.ts';
@@ -16,7 +16,7 @@ import type { Asked, Member, Paid } from './members.ts';
 export interface Read {
   readonly key: string;
   readonly attributes: Attributes;
-  /** What is told of the item; undefined: nothing. */
+  /** Projects the item for the response. Returns undefined to omit it. */
   readonly show: (item: Attributes) => Json | undefined;
 }
 
@@ -36,9 +36,9 @@ function errorOf(
 export async function readAll(
   context: Context,
   asked: readonly Asked<Read>[],
-  wanted: Wanted,
+  capacityLevel: Wanted,
 ): Promise<Json> {
-  const paying = { kind: 'read', leastOf: () => unitsOfRead(0) } as const;
+  const paying = { kind: 'read', minUnitsOf: () => unitsOfRead(0) } as const;
   const members = await payFor(context, await membersOf(context, asked), paying);
   const parts = members.map(({ key, toll }) => ({ key, toll }));
   const answers = await readTogether(context.transactions.steps, parts);
@@ -52,6 +52,6 @@ export async function readAll(
   const shown = items.map((item, i) => item && members[i]!.show(item));
   return {
     Responses: shown.map((Item) => (Item === undefined ? {} : { Item })),
-    ...consumedByAll(wanted, byTable(members, units), 'ReadCapacityUnits'),
+    ...consumedByAll(capacityLevel, byTable(members, units), 'ReadCapacityUnits'),
   };
 }

@@ -1,4 +1,7 @@
-/** Every endpoint is a coordinator of transactions, and sweeps up after those that have gone. */
+/**
+ * Sets up an endpoint's transaction components. Every endpoint is a coordinator, and also recovers
+ * the transactions of failed coordinators.
+ */
 import { fenceOf, tableOfKey } from '../../services/requests/keyLayout.ts';
 import { Coordinator } from '../../services/transactions/coordinator.ts';
 import { Ledger } from '../../services/transactions/ledger.ts';
@@ -19,7 +22,7 @@ import { isServed } from '../table/tables.ts';
 
 const sweepMs = 1_000;
 
-/** The table may have changed since the request was let in. */
+/** The table may have changed since the request was admitted. */
 function toPrepare(table: Table | undefined): Table {
   if (table === undefined || !isServed(table)) throw notThere();
   if (isStrong(table)) throw notOfStrong('Transactions are');
@@ -36,11 +39,11 @@ export function transactionsOf(
   }: Pick<Context, 'items' | 'tables' | 'groups' | 'clock' | 'nowMs'>,
   failed: (error: unknown) => void,
 ): Context['transactions'] {
-  // Where tables have no groups for themselves, the ledger stands in the first of the config.
+  // If tables have no dedicated groups, the ledger is stored in the first shared group.
   const find: FindLedger = (isNeeded) => groups?.ledger(isNeeded) ?? Promise.resolve([1]);
   const tableOf = (part: Part, isStale: boolean): Promise<Table | undefined> =>
     tables.withId(part.table, tableOfKey(part.key), isStale);
-  /** One that is deleted, of which a backup or a stream is still to be kept. */
+  /** Finds a deleted table whose final backup or stream has yet to be archived. */
   const leaving = async (part: Part): Promise<Table | undefined> => {
     const table = await tables.find(part.table);
     if (table?.id !== tableOfKey(part.key) || !hasRemains(table)) return undefined;

@@ -1,4 +1,4 @@
-/** What TransactWriteItems and an ExecuteTransaction that writes have in common. */
+/** Write transactions, shared by TransactWriteItems and ExecuteTransaction. */
 import { changeText, outcomeOf } from '../../item/change.ts';
 import type { Change } from '../../item/change.ts';
 import { attributesJson } from '../../item/json.ts';
@@ -44,12 +44,12 @@ import { unitsOfRead } from './readAll.ts';
 export interface Write {
   readonly key: string;
   readonly change: Change;
-  /** The condition of its change alone counts. */
+  /** Only the condition of `change` is evaluated, and nothing is written. */
   readonly isCheck: boolean;
-  /** Of PartiQL: an item that is there already has an error of its own. */
+  /** A PartiQL INSERT, which has its own error if the item already exists. */
   readonly isInsert?: boolean;
-  readonly tellsFailed: boolean;
-  /** The item, or its key. */
+  readonly returnsOldOnFailure: boolean;
+  /** The item or its key. */
   readonly attributes: Attributes;
 }
 
@@ -60,10 +60,12 @@ const itemBytes = ({ change }: Write): number =>
 const itemIn = (seen: string | null | undefined): Attributes | undefined =>
   typeof seen === 'string' ? readStored(seen) : undefined;
 
-/** Beyond that stands nothing that any operation reads. */
+/** No operation reads anything that is nested more deeply than this. */
 const levelsMax = 100;
 
-/** Clients that send a request again need not keep the order of its names. */
+/**
+ * Serializes JSON canonically, because a client that retries a request may reorder its properties.
+ */
 function contentOf(json: unknown, levels = levelsMax): string {
   if (levels === 0) return '';
   if (Array.isArray(json)) return `[${json.map((each) => contentOf(each, levels - 1)).join()}]`;
@@ -75,23 +77,24 @@ function contentOf(json: unknown, levels = levelsMax): string {
 function requestOf(given: Parameters): WriteAsk['request'] {
   const token = given.text('ClientRequestToken');
   if (token === undefined) return undefined;
-  // What asks for nothing adds nothing: endpoints of earlier versions compare the items alone.
+  // Omit default values, so that the result matches that of earlier versions, which compare only
+  // the items.
   const told = ['ReturnConsumedCapacity', 'ReturnItemCollectionMetrics']
     .map((name) => given.text(name) ?? 'NONE')
-    .filter((wanted) => wanted !== 'NONE');
+    .filter((capacityLevel) => capacityLevel !== 'NONE');
   const items = [given.list('TransactItems'), given.list('TransactStatements')];
   return { token, content: contentOf([...items, ...told]) };
 }
 
 function partOf(
   context: Context,
-  { table, key, change, isCheck, tellsFailed, toll }: PaidWrite,
-  wanted: Wanted,
+  { table, key, change, isCheck, returnsOldOnFailure, toll }: PaidWrite,
+  capacityLevel: Wanted,
 ): WritePart {
-  // What indexes consume follows from the item as it was.
+  // The capacity that indexes consume depends on the old item.
   const isMetered =
     table.local !== undefined ||
-    (table.global !== undefined && isTold(wanted)) ||
+    (table.global !== undefined && isTold(capacityLevel)) ||
     chargesIndexes(context, table);
   return {
     table: table.name,
@@ -99,13 +102,13 @@ function partOf(
     change: changeText(change),
     isCheck,
     toll,
-    tellsSeen: tellsFailed || isMetered,
+    tellsSeen: returnsOldOnFailure || isMetered,
   };
 }
 
 type Images = readonly [after: Attributes | undefined, before: Attributes | undefined];
 
-/** Undefined: its group has not told of the item, or nothing is written. */
+/** Returns undefined if the group did not return the old item, or if nothing is written. */
 function imagesOf({ change, isCheck }: PaidWrite, vote: Vote): Images | undefined {
   if (vote.is !== 'yes' || vote.seen === undefined || isCheck) return undefined;
   const before = itemIn(vote.seen);
@@ -125,7 +128,7 @@ function errorOf({ transactions }: Context, write: PaidWrite, vote: Vote): ApiEr
     case 'yes':
       return undefined;
     case 'failed': {
-      const before = write.tellsFailed ? itemIn(vote.seen) : undefined;
+      const before = write.returnsOldOnFailure ? itemIn(vote.seen) : undefined;
       return write.isInsert === true
         ? duplicateItem()
         : conditionFailed(before && attributesJson(before));
@@ -147,7 +150,8 @@ function cancellation(
   writes: readonly PaidWrite[],
   votes: readonly Vote[],
 ): ApiError {
-  // An early stamp is the coordinator's matter, unless nothing else was wrong.
+  // A `late` vote, for a timestamp that is too old, is internal to the protocol. Report it only if
+  // no other item failed.
   const hasOther = votes.some(({ is }) => is !== 'yes' && is !== 'late');
   return transactionCancelled(
     votes.map((vote, i) =>
@@ -156,11 +160,11 @@ function cancellation(
   );
 }
 
-/** A request that was done before consumes what it takes to read its items. */
+/** Charges for a retry of a completed transaction, which costs as much as reading its items. */
 async function consumedAgain(
   context: Context,
   writes: readonly Member[],
-  wanted: Wanted,
+  capacityLevel: Wanted,
 ): Promise<Json> {
   // The transaction is applied, so a failed read must not become an error that says otherwise.
   const sizeUnknown = (error: unknown): null => {
@@ -177,10 +181,10 @@ async function consumedAgain(
     meter.charge(units[i]!);
     meters.set(table.id, meter);
   }
-  // Paid now: with no read to pay it, it would pile up while the table's capacity goes unused. Each
-  // payment may wait for tokens, so that a table makes one, and all at once.
+  // Pay now. With no later read to settle it, the debt would grow while the table's capacity goes
+  // unused. A payment may wait for tokens, so each table makes only one, and they run concurrently.
   await Promise.all([...meters.values()].map((each) => each.checkPaidUp().catch(unlessThrottled)));
-  return consumedByAll(wanted, byTable(writes, units), 'ReadCapacityUnits');
+  return consumedByAll(capacityLevel, byTable(writes, units), 'ReadCapacityUnits');
 }
 
 function refuseKnown({ is }: Outcome): void {
@@ -188,7 +192,11 @@ function refuseKnown({ is }: Outcome): void {
   if (is === 'running') throw transactionInProgress();
 }
 
-/** A request that was done is not refused now, for capacity that it has used itself or a table that has changed. */
+/**
+ * Rethrows `error` unless the request's idempotency token belongs to an earlier transaction. A
+ * retry of a completed transaction must not fail because the original used up the capacity, or
+ * because the table has changed.
+ */
 async function unlessDone(
   { transactions }: Context,
   given: Parameters,
@@ -209,32 +217,32 @@ async function admitted(
     0,
   );
   if (bytes > transactionBytesMax) throw transactionTooLarge();
-  const leastOf = (write: Write): number => 2 * writeUnits(itemBytes(write));
-  return payFor(context, members, { kind: 'write', leastOf });
+  const minUnitsOf = (write: Write): number => 2 * writeUnits(itemBytes(write));
+  return payFor(context, members, { kind: 'write', minUnitsOf });
 }
 
-/** Gives what the answer tells of capacity, and of item collections. */
+/** Returns the response fields for consumed capacity and item collection metrics. */
 export async function writeAll(
   context: Context,
   asked: readonly Asked<Write>[],
   given: Parameters,
 ): Promise<Json> {
   const ageMs = ageFromNow(context);
-  const wanted = wantedCapacity(given);
+  const capacityLevel = wantedCapacity(given);
   const orDone = (error: unknown): Promise<undefined> => unlessDone(context, given, error);
   const members = await membersOf(context, asked).catch(orDone);
   if (members === undefined) return {};
   const writes = await admitted(context, members).catch(orDone);
-  if (writes === undefined) return consumedAgain(context, members, wanted);
+  if (writes === undefined) return consumedAgain(context, members, capacityLevel);
   const outcome = await context.transactions.coordinator.write({
-    parts: writes.map((write) => partOf(context, write, wanted)),
+    parts: writes.map((write) => partOf(context, write, capacityLevel)),
     request: requestOf(given),
     ageMs,
   });
   if (!('votes' in outcome)) {
     for (const { meter } of writes) meter.giveBack();
     refuseKnown(outcome);
-    return consumedAgain(context, writes, wanted);
+    return consumedAgain(context, writes, capacityLevel);
   }
   const units = writes.map((write, i) => unitsOf(write, outcome.votes[i]!));
   for (const [i, { settle }] of writes.entries()) settle(unitsOfTable(units[i]!));
@@ -246,7 +254,7 @@ export async function writeAll(
       chargeIndexes(context, write.table, units[i]!, imagesOf(write, outcome.votes[i]!) ?? []);
   const collected = writes.filter(({ isCheck }) => !isCheck);
   return {
-    ...(isTold(wanted) && consumedByAll(wanted, byTable(writes, units), 'WriteCapacityUnits')),
+    ...(isTold(capacityLevel) && consumedByAll(capacityLevel, byTable(writes, units), 'WriteCapacityUnits')),
     ...(wantsCollection(given) && collectionsOf(collected)),
   };
 }

@@ -1,6 +1,9 @@
 /**
- * A job is written down, and then its table is told: endpoints find their work in the records of tables. What must
- * hold: a request that is repeated with its token finishes what the first one began, and begins nothing else.
+ * Starts a job: stores its record, and then registers it in the table's metadata, where endpoints
+ * look for work.
+ *
+ * Invariant: a retry with the same idempotency token completes what the first request began, and
+ * starts no second job.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { bucketFault, prefixFault } from '../../services/backup/buckets.ts';
@@ -13,19 +16,19 @@ import type { Parameters } from '../input/parameters.ts';
 import type { Job, JobKind } from './job.ts';
 import { JobRecords } from './jobRecords.ts';
 
-/** It is kept with the job, and written again with each step. */
+/** The request is stored in the job's record, which is rewritten at every step. */
 const requestLengthMax = 64 << 10;
-/** Leaves room for the names of the files that are written under it. */
+/** Leaves space for the names of the files that are written under the prefix. */
 const writtenPrefixBytesMax = 500;
 
 export interface Beginning {
   readonly kind: JobKind;
   readonly operation: string;
-  /** For a token that came with other parameters before. */
+  /** The error for an idempotency token that was used before with different parameters. */
   readonly conflict: () => ApiError;
-  /** Checks the request against its table; changes nothing. */
+  /** Validates the request against its table, without side effects. */
   readonly plan: () => Promise<Pick<Job, 'table' | 'source'>>;
-  /** Writes the job into the record of its table, unless it is there. */
+  /** Adds the job to the table's metadata. Must be idempotent. */
   readonly tellTable: (job: Job) => Promise<void>;
 }
 
@@ -37,7 +40,7 @@ export function checkBuckets({ archive }: Context): void {
   );
 }
 
-/** `prefix`: the parameter that has it. */
+/** Validates an S3 location. `prefix` names the parameter that holds the key prefix. */
 export function checkPlace(place: Parameters, prefix: string, isWritten: boolean): void {
   const [bucket = '', key = ''] = [place.text('S3Bucket'), place.text(prefix)];
   const [ofBucket, ofKey] = [bucketFault(bucket), prefixFault(key)];
@@ -48,7 +51,9 @@ export function checkPlace(place: Parameters, prefix: string, isWritten: boolean
   for (const name of ['S3SseAlgorithm', 'S3SseKmsKeyId']) if (place.has(name)) throw notYet(name);
 }
 
-/** `names`: of parameters that say what the files are like. */
+/**
+ * Rejects unsupported formats. `names` lists the parameters that specify a format or compression.
+ */
 export function checkFormats(given: Parameters, names: readonly string[]): void {
   for (const name of names)
     if (given.text(name) === 'ION' || given.text(name) === 'ZSTD')
@@ -58,18 +63,21 @@ export function checkFormats(given: Parameters, names: readonly string[]): void 
 export const begun = (job: Job): Job =>
   job.status === 'NEW' ? { ...job, status: 'IN_PROGRESS' } : job;
 
-/** As it is read back from its record. */
+/**
+ * Returns the request as it would be read back from the job's record, so that the two can be
+ * compared.
+ */
 function requestIn(given: Parameters, operation: string): Json {
   const names = [...inputs.get(operation)!.members.keys()];
   let text: string | undefined;
   try {
     text = JSON.stringify(Object.fromEntries(names.map((name) => [name, given.object(name)])));
   } catch (error) {
-    // Members that no operation has may be nested without end.
+    // Unknown members are not validated, so their nesting can overflow the stack.
     if (!(error instanceof RangeError)) throw error;
   }
   if (text === undefined || text.length > requestLengthMax)
-    throw validation(`The request may have ${requestLengthMax} characters at most`);
+    throw validation(`The request must not exceed ${requestLengthMax} characters`);
   return JSON.parse(text) as Json;
 }
 
@@ -77,12 +85,12 @@ async function recorded(context: Context, request: Json, o: Beginning): Promise<
   const records = new JobRecords(context);
   const { kind } = o;
   for (;;) {
-    const { stands, job: first } = await records.withToken({ kind, request });
+    const { tokenRecord, job: first } = await records.withToken({ kind, request });
     if (first !== undefined && !isDeepStrictEqual(first.request, request)) throw o.conflict();
     if (first !== undefined) return first;
     const [id, startMs] = [newBackupId(context), context.nowMs()];
     const job: Job = { kind, id, request, status: 'NEW', startMs, ...(await o.plan()) };
-    if (await records.add(job, stands)) return job;
+    if (await records.add(job, tokenRecord)) return job;
   }
 }
 
@@ -91,7 +99,7 @@ export async function beginJob(context: Context, given: Parameters, o: Beginning
   const job = await recorded(context, requestIn(given, o.operation), o);
   if (job.status !== 'NEW') return job;
   await o.tellTable(job).catch(async (error: unknown) => {
-    // After any other error nobody knows whether the table was told.
+    // After any other error, it is unknown whether the job was registered, so its record must stay.
     if (error instanceof ApiError) await records.remove(job);
     throw error;
   });

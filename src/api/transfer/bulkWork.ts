@@ -1,6 +1,10 @@
 /**
- * A bulk put does a `PutItem` for each record, beside the table's other clients. What must hold: a record with a
- * member that is not understood is not written, as that might be its condition; a report is there before its batch counts.
+ * Runs a bulk put: one `PutItem` for each record, concurrently with the table's other clients.
+ *
+ * Invariants:
+ * - A record with an unknown member is not written, because that member might be a misspelled
+ *   condition.
+ * - A batch's report is stored before the batch counts as done.
  */
 import { attributesJson, attributesOf } from '../../item/json.ts';
 import { attributesBytes } from '../../item/size.ts';
@@ -24,7 +28,7 @@ const members = [
   'ExpressionAttributeNames',
   'ExpressionAttributeValues',
 ];
-/** Each may bring back an item for the report. */
+/** Bounds memory, because each write may return an item for the report. */
 const writesAtOnce = 32;
 const againMs = 250;
 const nameLengthMax = 100;
@@ -49,7 +53,7 @@ async function put({ context, table }: JobRun, json: Json): Promise<Outcome> {
   };
   try {
     checkInput('PutItem', request);
-    // Rights and policies were asked when the job was begun.
+    // Rights and policies were checked when the job was started.
     await putItem(new Parameters(request), context, { isSecure: true });
     return { is: 'written', bytes: attributesBytes(attributesOf(json['Item'])) };
   } catch (error) {
@@ -58,11 +62,12 @@ async function put({ context, table }: JobRun, json: Json): Promise<Outcome> {
   }
 }
 
-/** It waits for capacity as long as the job is wanted. */
+/** Retries throttled and conflicting writes for as long as the job is active. */
 async function putAll(run: JobRun, records: readonly InputRecord[]): Promise<readonly Outcome[]> {
   const outcomes = new Map<InputRecord, Outcome>();
   for (;;) {
-    // Each time: an endpoint that was held up would else write into what has the table's name by now.
+    // Check before every attempt. Otherwise an endpoint that was paused could write to a new table
+    // with the same name.
     await checkWanted(run);
     const left = records.filter((record) => !outcomes.has(record));
     const tries = await Promise.allSettled(
@@ -89,7 +94,10 @@ function reportLine(file: string, record: InputRecord, outcome: Outcome): string
   return `${JSON.stringify({ Type: outcome.is, S3Key: file, Line: record.line, ...told })}\n`;
 }
 
-/** Named by the number of its first record, so that a batch which is done again has one. */
+/**
+ * The file is named after the number of its first record, so a repeated batch overwrites its
+ * earlier report.
+ */
 async function report(
   { context, job }: JobRun,
   first: number,
@@ -134,10 +142,10 @@ async function putBatch(
 }
 
 export async function bulkWork(run: JobRun): Promise<Ending> {
-  const place = new Parameters(run.job.request).inner('InputS3Configuration')!;
+  const location = new Parameters(run.job.request).inner('InputS3Configuration')!;
   const { failed } = await load(run, {
-    place,
-    format: { isGzip: place.text('InputCompressionType') === 'GZIP' },
+    location,
+    format: { isGzip: location.text('InputCompressionType') === 'GZIP' },
     write: (batch, before) => putBatch(run, batch, before),
   });
   return { status: failed === 0 ? 'COMPLETED' : 'COMPLETED_WITH_ERRORS' };

@@ -13,9 +13,9 @@ export type InputRecord = { readonly line: number; readonly length: number } & (
 );
 
 export interface CsvFormat {
-  /** Undefined: a comma, unless only another delimiter yields a header with the table's keys. */
+  /** Defaults to a comma, unless only another delimiter yields a header with the table's keys. */
   readonly delimiter: string | undefined;
-  /** Undefined: the first row. */
+  /** Defaults to the first row. */
   readonly header: readonly string[] | undefined;
 }
 
@@ -107,7 +107,7 @@ export class CsvRecords {
     if ('fault' in row) return faulty(row.fault);
     const { fields } = row;
     if (fields.length < header.length || fields.slice(header.length).some(Boolean))
-      return faulty(`it has ${fields.length} columns, the header ${header.length}`);
+      return faulty(`it has ${fields.length} columns, but the header has ${header.length}`);
     const unnamed = header.findIndex((name, i) => name === '' && fields[i] !== '');
     if (unnamed >= 0) return faulty(`column ${unnamed + 1} has a value, but no name in the header`);
     const filled = header.map((name, i) => [name, fields[i]!] as const).filter(([, text]) => text);

@@ -1,6 +1,6 @@
 /**
- * Joins lines into CSV rows. A row with unbalanced quotes costs only its first line: the lines that
- * it seemed to include are read again as rows of their own.
+ * Joins lines into CSV rows. A row with unbalanced quotes invalidates only its first line: the
+ * lines that it seemed to include are read again as separate rows.
  */
 import { parse } from 'csv-parse/sync';
 import { BrokenFile, notUtf8 } from './inputLines.ts';
@@ -31,7 +31,9 @@ function quotingAfter(text: string, delimiter: string, beginsOpen: boolean): Quo
   return isOpen ? 'open' : 'closed';
 }
 
-/** Undefined: its quotes are malformed, or it continues on the next line. */
+/**
+ * Returns undefined if the line's quotes are malformed, or if the row continues on the next line.
+ */
 export function fieldsOfLine(text: string, delimiter: string): readonly string[] | undefined {
   return quotingAfter(text, delimiter, false) === 'closed' ? fieldsOf(text, delimiter) : undefined;
 }

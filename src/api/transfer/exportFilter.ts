@@ -1,4 +1,8 @@
-/** The `FilterSpecification` of an export. What must hold: it selects what a `Query` or a `Scan` would. */
+/**
+ * The `FilterSpecification` of an export.
+ *
+ * Invariant: it selects the same items as the equivalent `Query` or `Scan`.
+ */
 import { holds } from '../../item/expressions/evaluate.ts';
 import { keyTests } from '../../item/expressions/keyCondition.ts';
 import { projected } from '../../item/expressions/project.ts';
@@ -12,10 +16,10 @@ import type { Table } from '../table/table.ts';
 const expressionNames = ['KeyConditionExpression', 'FilterExpression', 'ProjectionExpression'];
 const placeholders = ['ExpressionAttributeNames', 'ExpressionAttributeValues'];
 
-/** What is exported of an item; undefined: nothing. */
+/** Returns the attributes of an item to export, or undefined to skip the item. */
 export type ExportFilter = (item: Attributes) => Attributes | undefined;
 
-/** Throws where it is no filter for this table. */
+/** Throws if the filter is invalid for this table. */
 export function exportFilter(request: Parameters, table: Table): ExportFilter {
   const asked = request.inner('FilterSpecification') ?? new Parameters({});
   const given = asked.only([...expressionNames, ...placeholders]);
@@ -24,11 +28,11 @@ export function exportFilter(request: Parameters, table: Table): ExportFilter {
   const text = given.text('KeyConditionExpression');
   const ofKeys =
     text === undefined ? undefined : all.expressions.condition('KeyConditionExpression', text);
-  const shown = shownIn(given, all, 'QueryFilter');
-  const { filter, paths, values } = shown;
+  const selection = shownIn(given, all, 'QueryFilter');
+  const { filter, paths, values } = selection;
   all.expressions.finish();
   if (ofKeys !== undefined)
-    checkKeyCondition(given, table, { tests: keyTests(ofKeys, values), shown });
+    checkKeyCondition(given, table, { tests: keyTests(ofKeys, values), selection });
   const conditions = [ofKeys, filter].filter((each) => each !== undefined);
   return (item) => {
     if (!conditions.every((condition) => holds(condition, { item, values }))) return undefined;

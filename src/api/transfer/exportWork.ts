@@ -1,6 +1,9 @@
 /**
- * An export is written as AWS lays it out: files of data, a list of them, and a summary. What must hold: the summary
- * is written last; whoever does the same export again writes the same files under the same names.
+ * Writes an export in AWS's layout: data files, a manifest that lists them, and a summary.
+ *
+ * Invariants:
+ * - The summary is written last.
+ * - An endpoint that repeats an export writes the same files under the same names.
  */
 import { hash } from 'node:crypto';
 import { promisify } from 'node:util';
@@ -23,13 +26,13 @@ import type { Ending, Job, JobRun } from './job.ts';
 import { exportFolder, exportType, exportView, folderIn } from './jobDescriptions.ts';
 import { JobRecords } from './jobRecords.ts';
 
-/** Of a file before it is compressed: it is made in memory. */
+/** The uncompressed length of a data file, which is built in memory. */
 const fileLength = 8 << 20;
 const nameLength = 26;
 
 interface Line {
   readonly json: Json;
-  /** Of the items in it. */
+  /** The size of the items in this line. */
   readonly bytes: number;
 }
 
@@ -73,7 +76,7 @@ function put(context: Context, job: Job, key: string, content: string | Buffer):
   return archiveOf(context).buckets.put(job.request['S3Bucket'] as string, key, bytes);
 }
 
-/** Gives its line of the list. Incremental exports share one folder for their data. */
+/** Writes a data file and returns its manifest entry. Incremental exports share one data folder. */
 async function putData(
   { context, job }: JobRun,
   nth: number,
@@ -147,7 +150,7 @@ export async function exportWork(run: JobRun): Promise<Ending> {
   }
   if (lines.length > 0 || files.length === 0) files.push(await putData(run, files.length, lines));
   await putManifest(run, 'manifest-files', files);
-  // The time of whoever came here first is in everybody's summary.
+  // The first endpoint to get here sets the end time, so that all endpoints write the same summary.
   const ended = await new JobRecords(context).update(job, (now) => ({
     endMs: context.nowMs(),
     ...now,

@@ -1,4 +1,8 @@
-/** An import fills its new table as a restore does. What must hold: it takes the items that `PutItem` would take. */
+/**
+ * Runs an import, which loads a new table in the same way as a restore.
+ *
+ * Invariant: an import accepts the items that `PutItem` would accept.
+ */
 import { attributesOf } from '../../item/json.ts';
 import { checkAttributeTypes, isObject } from '../../item/jsonTypes.ts';
 import { attributesBytes } from '../../item/size.ts';
@@ -40,7 +44,7 @@ async function put({ context, table }: JobRun, { Item }: Json): Promise<Outcome>
 export async function importWork(run: JobRun): Promise<Ending> {
   const given = new Parameters(run.job.request);
   const { failed, firstFault } = await load(run, {
-    place: given.inner('S3BucketSource')!,
+    location: given.inner('S3BucketSource')!,
     format: formatOf(given),
     write: (batch) => Promise.all(batch.map((each) => outcomeOf(each, (json) => put(run, json)))),
   });

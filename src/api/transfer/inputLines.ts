@@ -1,23 +1,23 @@
 /**
- * Turns the bytes of an input file into numbered lines, in bounded memory. Lines may end in LF, CRLF
- * or CR. Each is decoded by itself, so a wrong byte costs one line.
+ * Turns the bytes of an input file into numbered lines, in bounded memory. Lines may end in LF,
+ * CRLF or CR. Each is decoded separately, so an invalid byte affects only one line.
  */
 import { isUtf8 } from 'node:buffer';
 import { pipeline, Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 
 export interface Line {
-  /** From 1. */
+  /** Starts at 1. */
   readonly number: number;
   readonly text: string;
-  /** Its line break, which a quoted CSV field keeps. */
+  /** The line break, which a quoted CSV field preserves. */
   readonly end: string;
   readonly isUtf8: boolean;
 }
 
-/** Nothing more can be read from the file. */
+/** An error after which the rest of the file cannot be read. */
 export class BrokenFile extends Error {
-  /** Undefined: the line after the last record. */
+  /** Undefined means the line after the last record. */
   readonly line: number | undefined;
 
   constructor(message: string, line?: number) {
@@ -30,7 +30,7 @@ export const notUtf8 = 'it is not valid UTF-8; save the file as UTF-8';
 
 const pieceBytes = 64 << 10;
 const signatureBytes = 4;
-/** By the hexadecimal digits that they begin with. */
+/** The error for each unsupported format, by its file signature in hexadecimal. */
 const otherFormats = Object.entries({
   '1f8b': 'it is compressed with gzip; set InputCompressionType to GZIP and compress it only once',
   '504b0304': 'it is a ZIP archive or a workbook; unpack it, or save it as CSV',

@@ -1,6 +1,6 @@
 /**
- * Reads the records of a file that is to be loaded. Memory is bounded however far the file unpacks,
- * and the same file always yields the same records, so a job can resume by counting them.
+ * Reads the records of an input file. Memory is bounded however large the decompressed file is, and
+ * the same file always yields the same records, so a job can resume by counting them.
  *
  * `ION` and `ZSTD` are rejected because input must stream in bounded memory and Node 20 lacks zstd.
  */
@@ -17,11 +17,14 @@ export type { InputRecord };
 
 export interface InputFormat {
   readonly isGzip: boolean;
-  /** Undefined: DynamoDB JSON. */
+  /** Undefined for DynamoDB JSON. */
   readonly csv?: CsvFormat;
 }
 
-/** The largest item takes half of this, as a list of empty strings. It also bounds empty lines. */
+/**
+ * The largest item needs half of this, as a list of empty strings. It also bounds a run of empty
+ * lines.
+ */
 const recordLengthMax = 8 << 20;
 const faultLengthMax = 500;
 

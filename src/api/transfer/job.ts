@@ -1,6 +1,8 @@
 /**
- * What is kept of an export, an import or a bulk put, as JSON. What must hold: every later version reads what an
- * earlier one wrote.
+ * The record of an export, import or bulk put, which is stored as JSON. Field names are part of the
+ * disk format.
+ *
+ * Invariant: every later version can read what an earlier version wrote.
  */
 import type { Point } from '../../services/backup/tableHistory.ts';
 import type { Context } from '../context.ts';
@@ -10,19 +12,20 @@ import { arnOf } from '../table/tableArn.ts';
 
 export type JobKind = JobName['kind'];
 
-/** How far the files of an import or a bulk put have been written to its table. */
+/** The checkpoint of an import or a bulk put. */
 export interface Progress {
-  /** The key of the file that is being read, and how many of its records are done. */
+  /** The key of the current file, and the number of its records that have been processed. */
   readonly file: string;
   readonly records: number;
   readonly processed: number;
   readonly written: number;
   readonly failed: number;
-  /** Of the items that were written. */
+  /** The total size of the written items. */
   readonly writtenBytes: number;
-  /** Of the files that are done, and of all. */
+  /** The size of the completed files, and of all files. */
   readonly readBytes: number;
   readonly totalBytes: number;
+  /** The location and error message of the first invalid record. */
   readonly firstFault?: string;
 }
 
@@ -33,9 +36,9 @@ export interface Failure {
 
 export interface Job extends JobName {
   readonly table: { readonly name: string; readonly id: string };
-  /** The parameters that it was begun with. */
+  /** The parameters of the request that started the job. */
   readonly request: Json;
-  /** `NEW`: its table may not know of it yet, and no client does. */
+  /** A `NEW` job may not be registered with its table yet, and is invisible to clients. */
   readonly status:
     | 'NEW'
     | 'IN_PROGRESS'
@@ -47,11 +50,14 @@ export interface Job extends JobName {
   readonly startMs: number;
   readonly endMs?: number;
   readonly failure?: Failure;
-  /** Of an export. `fromMs`: it has the changes since then alone. */
+  /** The data that an export reads. With `fromMs`, it exports only the changes since that time. */
   readonly source?: { readonly point: Point; readonly atMs: number; readonly fromMs?: number };
   readonly exported?: { readonly items: number; readonly bytes: number };
   readonly progress?: Progress;
-  /** Of an import, from before its table takes no more items: whoever went on with it would lose them. */
+  /**
+   * The result of an import, saved before its table is fenced. An endpoint that resumed the import
+   * after that would have its writes rejected.
+   */
   readonly ending?: Ending;
 }
 
@@ -60,7 +66,7 @@ export const isOver = ({ status }: Job): boolean =>
 
 export const jobArn = ({ table, kind, id }: Job): string => `${arnOf(table.name)}/${kind}/${id}`;
 
-/** It ends the job that it is thrown in. */
+/** Throwing this ends the job permanently. */
 export class JobFailed extends Error {
   override readonly name = 'JobFailed';
   readonly code: string;
@@ -71,15 +77,16 @@ export class JobFailed extends Error {
   }
 }
 
-/** What the work of a job is given. */
+/** The arguments of a job's worker function. */
 export interface JobRun {
   readonly context: Context;
   readonly job: Job;
-  /** As it was when the work began. */
+  /** The table's definition when this run started. */
   readonly table: Table;
   readonly signal: AbortSignal;
 }
 
+/** The final status of a job. */
 export interface Ending {
   readonly status: Job['status'];
   readonly failure?: Failure;

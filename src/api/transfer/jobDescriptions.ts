@@ -1,4 +1,4 @@
-/** Exports, imports and bulk operations as clients are told of them. */
+/** Formats exports, imports and bulk operations for API responses. */
 import type { Json } from '../errors.ts';
 import { Parameters } from '../input/parameters.ts';
 import { arnOf } from '../table/tableArn.ts';
@@ -6,7 +6,7 @@ import { idOf } from '../tableDescription.ts';
 import { isOver, jobArn } from './job.ts';
 import type { Job } from './job.ts';
 
-/** Where all that jobs write stands in a bucket. */
+/** The folder in a bucket under which all job output is written. */
 export const folderIn = (prefix = ''): string =>
   `${prefix}${prefix === '' || prefix.endsWith('/') ? '' : '/'}AWSDynamoDB/`;
 

@@ -1,6 +1,10 @@
 /**
- * Exports, imports and bulk puts, as items of one partition. What must hold: a job and its client's token are written
- * by one entry of the log, so that a token stands for one job; nobody overwrites what another one has changed.
+ * Stores the records of exports, imports and bulk puts as items of one partition.
+ *
+ * Invariants:
+ * - A job and its idempotency token are written in one log entry, so a token refers to exactly one
+ *   job.
+ * - Every update is a compare-and-swap, so no concurrent change is overwritten.
  */
 import { hash } from 'node:crypto';
 import { severalText } from '../../item/change.ts';
@@ -13,14 +17,14 @@ import type { JobName } from '../table/table.ts';
 import { partInArn } from '../table/tableArn.ts';
 import type { Job, JobKind } from './job.ts';
 
-/** So long AWS lists them. */
+/** AWS lists jobs for this long. */
 const keptMs = 90 * 86_400_000;
 const tokenMs = 8 * 3_600_000;
 const jobsAtOnce = 100;
 const prefix = partitionPrefix(ownId('jobs'), '');
 const afterAll = '\u007f';
 
-/** Jobs of a kind stand in the order of this, and are listed from its end. */
+/** The sort key among jobs of one kind. Jobs are listed in descending order of this key. */
 export const placeOf = (table: string, { kind, id }: JobName): string =>
   kind === 'bulk' ? id : `${table}/${id}`;
 
@@ -52,42 +56,45 @@ export class JobRecords {
     return this.#get(keyOf(table, job));
   }
 
-  /** For clients. */
+  /** Finds a job that is visible to clients. */
   async withArn(kind: JobKind, arn: string): Promise<Job | undefined> {
     const named = partInArn(arn, kind);
     const job = named && (await this.find(named.table, { kind, id: named.label }));
     return job && job.table.name === named?.table && this.#isKnown(job) ? job : undefined;
   }
 
-  /** `stands`: what `add` is to be told. */
+  /**
+   * Finds the job that has the request's unexpired idempotency token. Pass `tokenRecord`, the
+   * token's stored value, to `add`.
+   */
   async withToken(
     asked: Pick<Job, 'kind' | 'request'>,
-  ): Promise<{ readonly stands: string | null; readonly job?: Job }> {
+  ): Promise<{ readonly tokenRecord: string | null; readonly job?: Job }> {
     const key = tokenKey(asked);
-    const stands = key === undefined ? null : await this.#context.items.get(key, false);
-    const job = stands === null ? undefined : await this.#get(stands);
+    const tokenRecord = key === undefined ? null : await this.#context.items.get(key, false);
+    const job = tokenRecord === null ? undefined : await this.#get(tokenRecord);
     const isFree = job === undefined || (await hasPassed(this.#context, job.startMs + tokenMs));
-    return isFree ? { stands } : { stands, job };
+    return isFree ? { tokenRecord } : { tokenRecord, job };
   }
 
-  /** False: its token has been given to another one meanwhile. */
-  async add(job: Job, stands: string | null): Promise<boolean> {
+  /** Returns false if another job has taken the token in the meantime. */
+  async add(job: Job, tokenRecord: string | null): Promise<boolean> {
     const [token, key, value] = [tokenKey(job), keyOf(job.table.name, job), JSON.stringify(job)];
     const several =
       token === undefined
         ? { value, also: [] }
-        : { expected: stands, value: key, also: [{ key, value }] };
+        : { expected: tokenRecord, value: key, also: [{ key, value }] };
     return (await this.#context.items.change(token ?? key, severalText(several))).isDone;
   }
 
-  /** False: it is not as it was. */
+  /** Returns false if the stored record differs from `before`. */
   async replace(before: Job, after: Job | undefined): Promise<boolean> {
     const value = after === undefined ? null : JSON.stringify(after);
     const change = severalText({ expected: JSON.stringify(before), value, also: [] });
     return (await this.#context.items.change(keyOf(before.table.name, before), change)).isDone;
   }
 
-  /** Gives it as it has become; undefined: it is gone. */
+  /** Returns the updated job, or undefined if it no longer exists. */
   async update(job: Job, change: (now: Job) => Job): Promise<Job | undefined> {
     for (;;) {
       const before = await this.find(job.table.name, job);
@@ -116,7 +123,7 @@ export class JobRecords {
     }
   }
 
-  /** For clients. `before`: a text of `placeOf`. */
+  /** Yields the jobs that are visible to clients. `before` is a result of `placeOf`. */
   async *listed(
     kind: JobKind,
     { table, before }: { readonly table: string | undefined; readonly before: string | undefined },

@@ -1,8 +1,10 @@
 /**
- * A job is brought to its end, by any endpoint. What must hold: it leaves the record of its table only once it is
- * over; the first ending that is written down stands.
+ * Runs a job to completion. Any endpoint can do so: unfinished jobs are listed in table metadata,
+ * and claims on them only avoid duplicate work.
  *
- * Unfinished jobs are listed in table metadata, and claims on them only avoid duplicate work.
+ * Invariants:
+ * - A job is removed from its table's metadata only after it has finished.
+ * - The first result that is stored is final.
  */
 import { isLost } from '../../services/backup/tableHistory.ts';
 import { BucketRefused } from '../../services/backup/buckets.ts';
@@ -26,7 +28,7 @@ const cancelled: Ending = {
   failure: { code: 'Cancelled', message: 'The bulk operation was cancelled' },
 };
 
-/** Undefined: somebody else goes on with it, or has cancelled it. */
+/** Returns undefined if another endpoint has taken the job over, or a client has cancelled it. */
 async function endingOf(run: JobRun): Promise<Ending | undefined> {
   try {
     return await works[run.job.kind](run);
@@ -45,12 +47,13 @@ async function endingOf(run: JobRun): Promise<Ending | undefined> {
   }
 }
 
-/** Gives the job as it is afterwards. */
+/** Returns the updated job. */
 async function worked(run: JobRun): Promise<Job | undefined> {
   const { context, job } = run;
   const records = new JobRecords(context);
   const ending = job.status === 'IN_PROGRESS' ? (job.ending ?? (await endingOf(run))) : undefined;
-  // What was imported before a failure is served, and no late write may follow it.
+  // Items that were imported before a failure are served, so fence the table against late writes
+  // from the import.
   if (job.kind === 'import' && ending !== undefined && run.table.status === 'ACTIVE') {
     await records.update(job, (now) => ({ ending, ...now }));
     await endFilling(context, run.table, run.signal);

@@ -1,4 +1,4 @@
-/** A page of exports, imports or bulk operations. */
+/** Lists one page of exports, imports or bulk operations. */
 import type { Context } from '../context.ts';
 import { validation } from '../errors.ts';
 import type { Parameters } from '../input/parameters.ts';
@@ -6,7 +6,10 @@ import { nameOfResource } from '../table/tags.ts';
 import type { Job, JobKind } from './job.ts';
 import { JobRecords, placeOf } from './jobRecords.ts';
 
-/** AWS's clients take no token of `ListImports` but one of 112 hexadecimal digits or more, in sixteens. */
+/**
+ * AWS's clients accept a `ListImports` token only if it has at least 112 hexadecimal digits, in
+ * multiples of 16.
+ */
 function tokenOf(job: Job): string {
   const place = placeOf(job.table.name, job);
   return Buffer.from(place.padEnd(Math.max(56, 8 * Math.ceil(place.length / 8)))).toString('hex');

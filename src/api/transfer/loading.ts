@@ -1,6 +1,9 @@
 /**
- * The records of files go into a table, a batch at a time, for an import or a bulk put. What must hold: a batch is
- * counted once it is written, and once; whoever takes over goes on after the last one that was counted.
+ * Loads the records of input files into a table in batches, for an import or a bulk put.
+ *
+ * Invariants:
+ * - A batch is counted exactly once, after it is written.
+ * - An endpoint that takes over resumes after the last counted batch.
  */
 import { WrongShape } from '../../item/jsonTypes.ts';
 import { Refused } from '../../item/refused.ts';
@@ -19,26 +22,28 @@ const batchRecordsMax = 256;
 const batchLengthMax = 1 << 20;
 const faultLengthMax = 1_000;
 
-/** `old`: the item that its condition did not hold for. */
+/** The result of one record. `old` is the existing item for which its condition failed. */
 export type Outcome =
   | { readonly is: 'written'; readonly bytes: number }
   | { readonly is: 'ERROR'; readonly fault: string }
   | { readonly is: 'CONDITION_CHECK_FAILURE'; readonly old: Json | undefined };
 
 export interface Loading {
-  /** Has `S3Bucket` and `S3KeyPrefix`. */
-  readonly place: Parameters;
+  /** The parameters `S3Bucket` and `S3KeyPrefix`. */
+  readonly location: Parameters;
   readonly format: InputFormat;
-  /** Gives an outcome for each record. `before`: where the batch begins. */
+  /** Returns an outcome for each record. `before` is the progress at the start of the batch. */
   readonly write: (batch: readonly InputRecord[], before: Progress) => Promise<readonly Outcome[]>;
 }
 
-/** Whoever does the job stops, and changes nothing more. */
+/**
+ * The job was cancelled or taken over. The endpoint that ran it must stop without further changes.
+ */
 export class Overtaken extends Error {
-  override readonly name = 'Overtaken';
+  override readonly name = 'JobSuperseded';
 }
 
-/** What is wrong with a record harms no other. */
+/** Writes one record. A validation error becomes its outcome, and does not affect other records. */
 export async function outcomeOf(
   record: InputRecord,
   write: (json: Json) => Promise<Outcome>,
@@ -53,7 +58,7 @@ export async function outcomeOf(
   }
 }
 
-/** Throws where the job is not to go on. */
+/** Throws if the job must not continue. */
 export async function checkWanted({ context, job, signal }: JobRun): Promise<void> {
   signal.throwIfAborted();
   if ((await context.tables.withId(job.table.name, job.table.id, true)) === undefined)
@@ -109,10 +114,10 @@ async function* batchesOf(
 const bytesOf = (files: readonly BucketFile[]): number =>
   files.reduce((sum, { bytes }) => sum + bytes, 0);
 
-/** Gives what has come of all files. */
-export async function load(run: JobRun, { place, format, write }: Loading): Promise<Progress> {
+/** Returns the final progress over all files. */
+export async function load(run: JobRun, { location, format, write }: Loading): Promise<Progress> {
   const { buckets } = archiveOf(run.context);
-  const [bucket, prefix = ''] = [place.neededText('S3Bucket'), place.text('S3KeyPrefix')];
+  const [bucket, prefix = ''] = [location.neededText('S3Bucket'), location.text('S3KeyPrefix')];
   await checkWanted(run);
   const files = await buckets.list(bucket, prefix);
   if (files.length === 0)

@@ -1,4 +1,8 @@
-/** The jobs that the record of a table names. What must hold: a table is served only when its import is over. */
+/**
+ * The list of unfinished jobs in a table's metadata.
+ *
+ * Invariant: a table serves requests only after its import has finished.
+ */
 import { limitExceeded } from '../errors.ts';
 import type { JobName, Table } from '../table/table.ts';
 import type { Job } from './job.ts';
@@ -13,7 +17,7 @@ export function withJob(table: Table, { kind, id }: Job): Table {
   return { ...table, jobs: [...jobs, { kind, id }] };
 }
 
-/** An import that has failed without a single item leaves no table, as with AWS. */
+/** As in AWS, an import that fails without writing any item deletes its table. */
 export function withoutJob(table: Table, { kind, id }: JobName, job: Job | undefined): Table {
   const { jobs = [], isImporting, ...rest } = table;
   if (!jobs.some((each) => each.id === id)) return table;

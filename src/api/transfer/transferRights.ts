@@ -1,6 +1,9 @@
 /**
- * What the operations that move items to other places read and write. What must hold: a bucket or a data stream needs a
- * right of its own, as it has the items of other tables; what is asked for has not been checked yet.
+ * The rights required by operations that move items into or out of a table. These functions see
+ * requests before validation, so they must tolerate malformed input.
+ *
+ * Invariant: a bucket or a data stream requires its own right, because it can hold the items of
+ * other tables.
  */
 import { isObject } from '../../item/jsonTypes.ts';
 import type { Json } from '../errors.ts';
@@ -8,10 +11,13 @@ import { dataStreamIn } from '../kinesis/destinations.ts';
 import { nameOfTable, partInArn } from '../table/tableArn.ts';
 
 interface Needed {
-  /** Or a bucket, as `s3://NAME`, or a data stream, as `kinesis://NAME`; `*`: all tables. */
+  /**
+   * A table name, `*` for all tables, a bucket as `s3://NAME`, or a data stream as
+   * `kinesis://NAME`.
+   */
   readonly table: string;
   readonly writes: boolean;
-  /** What policies call it, beside the operation. */
+  /** The action name in policies, in addition to the name of the operation. */
   readonly action?: string;
 }
 

@@ -155,7 +155,7 @@ it('lets an item expire everywhere that is older than its global table', () =>
     const table = (await context.tables.find(TableName))!;
     const key = keyOfItem(table, new Map([['k', { type: 'S', value: 'a' }]]));
     const change = { kind: 'delete', values: new Map() } as const;
-    const told = { needsSeen: false, tellsFailed: false };
+    const told = { needsOldItem: false, returnsOldOnFailure: false };
     await writeItem(context, { table, key, change, ...told, isExpiry: true });
     await world.seconds(3);
     expect(await itemsOf(west)).toEqual({});
