@@ -1,4 +1,4 @@
-/** How a table is paid for: by the units a second that it is given, or by what it consumes. */
+/** Parses a table's billing mode: provisioned throughput, or on demand. */
 import { invalidValues, validation } from '../errors.ts';
 import type { Parameters } from '../input/parameters.ts';
 import type { Table } from './table.ts';
@@ -7,7 +7,7 @@ const unitsMax = 1e12;
 
 export interface BillingAsked {
   readonly mode: string | undefined;
-  /** Undefined: nothing was said of it. */
+  /** Undefined if the request has no `ProvisionedThroughput`. */
   readonly units:
     { readonly read: number | undefined; readonly write: number | undefined } | undefined;
 }
@@ -22,7 +22,7 @@ export function billingAsked(given: Parameters): BillingAsked {
   return { mode, units };
 }
 
-/** Without a mode units are given. */
+/** Validates the request. The billing mode defaults to `PROVISIONED`. */
 export function throughputOf({ mode, units }: BillingAsked): Pick<Table, 'throughput'> {
   if (mode === 'PAY_PER_REQUEST') {
     if (units === undefined) return {};

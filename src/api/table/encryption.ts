@@ -1,6 +1,8 @@
 /**
- * `SSESpecification`. A region encrypts nothing at rest, and knows no KMS. What must hold: a table is said to be
- * encrypted only by an endpoint that was told to take such requests.
+ * Handles `SSESpecification`. triad does not encrypt data at rest and has no KMS.
+ *
+ * Invariant: a table is marked as encrypted only by an endpoint that was started with
+ * `--accept-sse`.
  */
 import type { Context } from '../context.ts';
 import { invalidValues, validation } from '../errors.ts';
@@ -9,7 +11,7 @@ import type { Parameters } from '../input/parameters.ts';
 import type { Table } from './table.ts';
 import { account } from './tableArn.ts';
 
-/** It stands for the one that AWS manages for an account. */
+/** A placeholder for the AWS managed key of an account. */
 const usualKey = '00000000-0000-4000-8000-000000000000';
 const keyLengthMax = 2_048;
 
@@ -19,7 +21,10 @@ function keyArnOf(id = usualKey): string {
   return `arn:aws:kms:local:${account}:${own.startsWith('alias/') ? own : `key/${own}`}`;
 }
 
-/** The ARN of a key; null: there is to be none; undefined: the request does not say. */
+/**
+ * Returns the ARN of the requested key, null if the request disables KMS encryption, or undefined
+ * if it has no `SSESpecification`.
+ */
 export function kmsKeyAsked(
   asked: Parameters | undefined,
   { acceptsSse }: Context,

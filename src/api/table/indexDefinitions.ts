@@ -1,6 +1,9 @@
 /**
- * Secondary indexes as requests define them. What must hold: a local index has the partition key of its
- * table; no two indexes of a table have one name.
+ * Parses and validates the secondary index definitions in requests.
+ *
+ * Invariants:
+ * - A local index has the same partition key as its table.
+ * - Index names are unique within a table.
  */
 import { invalidValues, validation } from '../errors.ts';
 import type { Parameters } from '../input/parameters.ts';
@@ -36,7 +39,10 @@ export function checkSchema(schema: readonly KeyElement[]): void {
 
 const attributesMax = 4;
 
-/** Of a global index: each key may be made of several attributes, those of the partition come first. */
+/**
+ * Each key of a global index may consist of several attributes. The partition key attributes come
+ * first.
+ */
 function checkGlobalSchema(schema: readonly KeyElement[]): void {
   const [hash, range] = ['HASH', 'RANGE'].map((kind) =>
     schema.filter((each) => each.kind === kind),
@@ -91,7 +97,7 @@ export function readIndex(given: Parameters): GivenIndex {
   };
 }
 
-/** Undefined: there are none. Throws where there are too many. */
+/** Returns undefined if the parameter is absent. */
 export function readIndexes(
   given: Parameters,
   parameter: 'LocalSecondaryIndexes' | 'GlobalSecondaryIndexes',
@@ -111,7 +117,7 @@ export function checkProjection({ projection, included }: GivenProjection): void
     throw invalidValues(`ProjectionType is ${projection}, but NonKeyAttributes is specified`);
 }
 
-/** The partition key of the table, and another sort key. */
+/** A local index needs the table's partition key and a sort key. */
 function checkLocal({ name, schema }: GivenIndex, table: readonly KeyElement[]): void {
   const [first, second] = schema;
   if (table.length < 2)
@@ -163,7 +169,10 @@ interface Projecting {
   readonly included?: readonly string[] | undefined;
 }
 
-/** Of all indexes of a table. `others`: how many attributes they project beside their `NonKeyAttributes`. */
+/**
+ * Checks the limits across all indexes of a table. `others` is the number of attributes that they
+ * project in addition to their `NonKeyAttributes`.
+ */
 export function checkTogether(all: readonly Projecting[], others = 0): void {
   const twice = all.find(({ name }, i) => all.findIndex((each) => each.name === name) < i);
   if (twice !== undefined) throw invalidValues(`Duplicate index name: ${twice.name}`);
@@ -174,7 +183,7 @@ export function checkTogether(all: readonly Projecting[], others = 0): void {
     );
 }
 
-/** Global indexes have units of their own where their table has. */
+/** A global index has provisioned throughput if and only if its table does. */
 export function checkUnits({
   global = [],
   throughput,

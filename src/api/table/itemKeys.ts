@@ -1,6 +1,9 @@
 /**
- * Where the items of tables stand. What must hold: an item is found under its primary key alone, and
- * what is no key of its table is refused.
+ * Derives the stored key of an item from its primary key.
+ *
+ * Invariants:
+ * - An item's stored key depends only on its table and primary key.
+ * - A key that does not match the table's schema is rejected.
  */
 import { checkKeySize, isKeyValue, keyText } from '../../item/keyText.ts';
 import type { KeyValue } from '../../item/keyText.ts';
@@ -13,11 +16,14 @@ import type { KeyAttribute, Table } from './table.ts';
 export const keyAttributes = ({ partition, sort }: Table): readonly KeyAttribute[] =>
   sort === undefined ? [partition] : [partition, sort];
 
-/** The type is part of it: a number is another key than its text. */
+/**
+ * The stored key prefix of a partition. It includes the type, so a number and a string with the
+ * same text are different keys.
+ */
 export const partitionOf = (table: Table, key: KeyValue): string =>
   partitionPrefix(table.id, key.type + keyText(key));
 
-/** Whether a key may have this value, its type apart. */
+/** Validates a key value, except for its type. */
 export function checkKeyValue({ name }: KeyAttribute, value: KeyValue, isSort: boolean): void {
   if (value.value === '') {
     const kind = value.type === 'B' ? 'binary' : 'string';
@@ -35,7 +41,7 @@ function textOf(table: Table, values: readonly KeyValue[]): string {
   return partitionOf(table, partition!) + (sort === undefined ? '' : keyText(sort));
 }
 
-/** Of an item that is to be written, or was. */
+/** Returns the stored key of a complete item. */
 export function keyOfItem(table: Table, item: Attributes): string {
   const values = keyAttributes(table).map(({ name, type }) => {
     const value = item.get(name);
@@ -49,7 +55,10 @@ export function keyOfItem(table: Table, item: Attributes): string {
 
 export { notOfSchema };
 
-/** Of a `Key` of a request: it has nothing else. */
+/**
+ * Validates the `Key` of a request, which must contain exactly the key attributes. `text` is the
+ * stored key.
+ */
 export function keyOf(
   table: Table,
   key: Attributes,

@@ -1,7 +1,9 @@
 /**
- * Static stability: the last definition that an endpoint read of each table, which stands in for
- * the table's record while that cannot be read. Invariant: a definition is only ever replaced by
- * one from a read that began later, so a revoked policy or a deleted table never comes back.
+ * Static stability: the last definition that an endpoint read of each table, which is used while
+ * the table's metadata is unreadable.
+ *
+ * Invariant: a definition is only replaced by one from a read that began later, so a revoked policy
+ * or a deleted table never comes back.
  */
 import { Unavailable } from '../../services/requests/client.ts';
 import type { Clock } from '../../world/clock.ts';
@@ -16,9 +18,9 @@ const patience = { tickMs: 250, ticks: 4 };
 type Read = () => Promise<Table | undefined>;
 
 interface Definition {
-  /** Undefined: the table was deleted. */
+  /** Undefined if the table was deleted. */
   readonly table: Table | undefined;
-  /** From `beginRead`. */
+  /** The sequence number from `beginRead`. */
   readonly order: number;
   /** A later read failed or is overdue, so requests no longer wait for one. */
   isStale: boolean;
@@ -63,13 +65,16 @@ export class LastKnownTables {
     this.#listed = Math.max(this.#listed, order);
   }
 
-  /** The definition that stands in for an unreadable record, if any. */
+  /** The fallback definition of a table whose metadata is unreadable, if any. */
   stale(name: string): Table | undefined {
     const definition = this.#definitions.get(name);
     return definition?.isStale === true ? definition.table : undefined;
   }
 
-  /** Returns the result of `read`, or the last definition if that is unavailable or overdue. */
+  /**
+   * Returns the result of `read`, or the last known definition if the read is unavailable or
+   * overdue.
+   */
   async orLast(name: string, read: Read): Promise<Table | undefined> {
     const before = this.#servable(name);
     if (before === undefined) return read();
@@ -89,7 +94,7 @@ export class LastKnownTables {
     return definition?.table && this.#isServed(definition.table) ? definition : undefined;
   }
 
-  /** One read at a time. Its answer replaces the definition. */
+  /** Runs at most one background read at a time. Its result replaces the definition. */
   #refresh(definition: Definition, read: Read): void {
     if (definition.isRefreshing) return;
     definition.isRefreshing = true;

@@ -1,6 +1,8 @@
 /**
- * How often the settings of a table may change, as AWS has it: a program that is tested here meets what it
- * would meet there. What must hold: only what was done counts.
+ * Enforces AWS's limits on how often a table's settings may change, so that a program tested here
+ * sees the same errors as on AWS.
+ *
+ * Invariant: only successful changes count toward a limit.
  */
 import { limitExceeded, validation } from '../errors.ts';
 import type { Table, Throughput } from './table.ts';
@@ -11,7 +13,7 @@ const freeDecreases = 4;
 
 const dayOf = (atMs: number): number => Math.floor(atMs / dayMs);
 
-/** Days are those of UTC. */
+/** The number of throughput decreases on the UTC day of `nowMs`. */
 export const decreasesOn = (throughput: Throughput | undefined, nowMs: number): number =>
   dayOf(throughput?.decreasedMs ?? -Infinity) === dayOf(nowMs) ? (throughput?.decreases ?? 1) : 0;
 
@@ -27,7 +29,10 @@ function checkDecrease(before: Throughput, nowMs: number): void {
   );
 }
 
-/** Of a table or an index, with the times of the last changes, each way. */
+/**
+ * Returns the new throughput of a table or index, with the times of its last increase and decrease.
+ * Throws if there are too many decreases.
+ */
 export function changedThroughput(
   before: Throughput,
   after: Throughput,
@@ -65,7 +70,7 @@ const quotas = {
   },
 };
 
-/** Writes down that it changes now. Throws where that is too often. */
+/** Records a change of the setting at `nowMs`. Throws if that exceeds its quota. */
 export function withChange(table: Table, setting: Setting, nowMs: number): Table {
   const { max, withinMs, error } = quotas[setting];
   // Another endpoint's clock may have been ahead.

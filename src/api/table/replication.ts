@@ -1,13 +1,19 @@
 /**
- * What the record of a table has of the global table that it is a replica of. Each region keeps its own, and
- * they tell one another: see greeting.ts. What must hold: records that have heard the same are the same; a
- * change of who is written for comes with a new version of the table.
+ * The global table membership that is stored in each replica's metadata. Every region has its own
+ * copy, and the regions exchange them: see src/api/global/greeting.ts.
+ *
+ * Invariants:
+ * - Copies that have merged the same updates are equal.
+ * - A change to the set of members that receive writes increments the table version.
  */
 import type { Replicating } from '../../item/indexes.ts';
 import { idsBeside } from '../../services/global/copies.ts';
 import type { Member, Replication, Table } from './table.ts';
 
-/** A witness is a table that no client can name, and that stands before all that are listed. */
+/**
+ * A witness is stored as a table whose name clients cannot use, and which sorts before all names
+ * that ListTables returns.
+ */
 const witnessMark = '!';
 export const afterWitnesses = '#';
 
@@ -25,7 +31,7 @@ export const hasRecord = (table: Table | undefined): table is Replica =>
 export const selfOf = ({ replication: { members, own } }: Replica): Member =>
   members.find(({ id }) => id === own)!;
 
-/** The members in other regions, as long as both they and this one are members. */
+/** The current members in other regions. Empty if this replica is no longer a member. */
 export function othersOf(table: Table): readonly Member[] {
   if (!hasRecord(table) || selfOf(table).state === 'gone') return [];
   const { members, own } = table.replication;
@@ -40,14 +46,20 @@ type Strong = Replica & { readonly replication: { readonly kind: 'strong' } };
 export const isStrong = (table: Table): table is Strong =>
   table.replication?.kind === 'strong' && isGlobal(table);
 
-/** Clients are not served by a replica that is not whole yet, or that hands over what it has. */
+/**
+ * The status of a replica that cannot serve clients, because it is still being filled or is handing
+ * over its data.
+ */
 export function passingStatus(table: Table): 'CREATING' | 'DELETING' | undefined {
   const state = hasRecord(table) ? selfOf(table).state : undefined;
   if (state === 'filling') return 'CREATING';
   return state === 'leaving' ? 'DELETING' : undefined;
 }
 
-/** One that is left alone stamps its writes until it is fenced: what is on its way would win over them. */
+/**
+ * The last remaining replica keeps timestamping its writes until it is fenced. Otherwise replicated
+ * writes that are still in flight would overwrite them.
+ */
 export function replicatingOf(table: Table): Replicating | undefined {
   if (!hasRecord(table) || (othersOf(table).length === 0 && isFenced(table))) return undefined;
   const { id, region } = selfOf(table);
@@ -55,7 +67,10 @@ export function replicatingOf(table: Table): Replicating | undefined {
   return { region, own: id, others, ...(isStrong(table) && { isStrong: true }) };
 }
 
-/** Of all that stands beside the items, in the groups of their table. */
+/**
+ * The pseudo-table IDs of the replication data that is stored with the items, in the table's
+ * groups.
+ */
 export function replicationIds({ replication }: Table): readonly string[] {
   if (replication === undefined) return [];
   return [...Object.values(idsBeside(replication.own)), ...replication.members.map(({ id }) => id)];
@@ -66,17 +81,23 @@ export const withReplication = (table: Replica, changed: Partial<Replication>): 
   replication: { ...table.replication, ...changed },
 });
 
-/** Each member alone says how it is, but anybody that it is gone; and that is for good. */
+/**
+ * Merges two views of a member. Only the member itself changes its state, except that any member
+ * can declare it `gone`, which is permanent.
+ */
 function newer(known: Member, told: Member | undefined): Member {
   if (told === undefined || known.state === 'gone') return known;
   return told.state === 'gone' || told.nth > known.nth ? told : known;
 }
 
-/** What writes have to know. */
+/** A fingerprint of the membership state that writes depend on. */
 const writtenFor = (table: Replica): string =>
   [selfOf(table).state, ...othersOf(table).map(({ id }) => id)].join();
 
-/** The same table where nothing is new. Whoever is new is to be sent every item. */
+/**
+ * Merges a received member list, and schedules a full copy for each new member. Returns the same
+ * object if nothing changed.
+ */
 export function withMembers(table: Replica, told: readonly Member[]): Replica {
   const { members: known, filling } = table.replication;
   const added = told.filter(({ id }) => !known.some((each) => each.id === id));
@@ -91,7 +112,7 @@ export function withMembers(table: Replica, told: readonly Member[]): Replica {
     members: [...kept, ...added],
     filling: { ...filling, ...Object.fromEntries(added.map(({ id }) => [id, ''])) },
   });
-  // What it has is only a part of the items.
+  // A replica that is removed while filling has only some of the items, so it is deleted.
   if (selfOf(table).state === 'filling' && selfOf(after).state === 'gone')
     return { ...after, status: 'DELETING' };
   if (writtenFor(after) === writtenFor(table)) return after;
@@ -104,6 +125,6 @@ export function withState(table: Replica, state: Member['state'], heir?: string)
   return withMembers(table, [{ ...self, state, nth: self.nth + 1, ...(heir && { heir }) }]);
 }
 
-/** Its groups take no write any more that was made for other members. */
+/** Whether all groups reject writes that were prepared for an earlier membership. */
 export const isFenced = ({ replication }: Replica): boolean =>
   replication.fenced >= replication.since;

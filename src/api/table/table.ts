@@ -1,4 +1,8 @@
-/** What is kept of a table, as JSON. What must hold: every later version reads what an earlier one wrote. */
+/**
+ * The metadata of a table, which is stored as JSON. Field names are part of the disk format.
+ *
+ * Invariant: every later version can read what an earlier version wrote.
+ */
 import type { KeyAttribute, Vectors } from '../../item/indexes.ts';
 import type { StreamView } from '../../item/streamRecord.ts';
 import type { Point } from '../../services/backup/tableHistory.ts';
@@ -16,7 +20,7 @@ export interface UnitsASecond {
 export interface Throughput extends UnitsASecond {
   readonly increasedMs?: number;
   readonly decreasedMs?: number;
-  /** On the day of the last one. */
+  /** The number of decreases on the UTC day of the last decrease. */
   readonly decreases?: number;
 }
 
@@ -26,15 +30,15 @@ export interface Tag {
 }
 
 export interface TimeToLive {
-  /** Of each item: the second since 1970 after which it is to go. */
+  /** The attribute that holds each item's expiry time, in seconds since the Unix epoch. */
   readonly attribute: string;
-  /** When an endpoint last began to look for such items. */
+  /** When an endpoint last started a scan for expired items. */
   readonly lookedMs: number;
 }
 
-/** See insights/contributors.ts. */
+/** Contributor Insights settings. See src/api/insights/contributors.ts. */
 export interface Insights {
-  /** Undefined: they were switched off again. */
+  /** Undefined after Contributor Insights has been disabled. */
   readonly mode?: 'ACCESSED_AND_THROTTLED_KEYS' | 'THROTTLED_KEYS';
   readonly changedMs: number;
 }
@@ -44,33 +48,42 @@ export interface Index {
   readonly id: string;
   readonly partition: KeyAttribute;
   readonly sort?: KeyAttribute;
-  /** Of a global one whose keys are made of several attributes: those that follow the first. */
+  /** For a global index with multi-attribute keys: the attributes of each key after the first. */
   readonly more?: {
     readonly partition: readonly KeyAttribute[];
     readonly sort: readonly KeyAttribute[];
   };
-  /** Of a vector index, which is kept among the global ones. */
+  /** Set for a vector index. Vector indexes are listed among the global indexes. */
   readonly vector?: Vectors;
   readonly projection: 'ALL' | 'KEYS_ONLY' | 'INCLUDE';
-  /** Beside the keys, of `INCLUDE`. */
+  /** The non-key attributes of an `INCLUDE` projection. */
   readonly included?: readonly string[];
   readonly throughput?: Throughput;
+  /** `onDemand`, `warm` and `reached` have the same meaning as in `Table`. */
   readonly onDemand?: UnitsASecond;
   readonly warm?: UnitsASecond;
   readonly reached?: UnitsASecond;
   readonly insights?: Insights;
-  /** Of an index that came to its table later: the table's version since which it has it. */
+  /** For an index that was added to an existing table: the table version that added it. */
   readonly since?: number;
-  /** What is being done to it, see indexWork.ts; undefined: it is whole. */
+  /**
+   * The build or deletion in progress, or undefined if the index is complete. See
+   * src/api/indexes/indexWork.ts.
+   */
   readonly work?: IndexWork;
 }
 
 export type VectorIndex = Index & { readonly vector: Vectors };
 
-/** `made`: not all groups know it yet; `filling`: with the items that were there before; `gone`: it is emptied. */
+/**
+ * The progress of an index build or deletion. The phases are:
+ * - `made`: the index is defined, but not all groups enforce it yet.
+ * - `filling`: existing items are being backfilled.
+ * - `gone`: the index is deleted, and its entries are being removed.
+ */
 export interface IndexWork {
   readonly phase: 'made' | 'filling' | 'gone';
-  /** So far an endpoint has come, and when it said so. */
+  /** The last checkpoint: the group and the last key that were processed, and when it was saved. */
   readonly group: number;
   readonly after: string;
   readonly atMs: number;
@@ -81,15 +94,17 @@ export interface Counted {
   readonly bytes: number;
 }
 
-/** See counting.ts. */
+/** The result of the latest item count. See src/api/maintenance/counting.ts. */
 export interface Counts extends Counted {
-  /** By the ids of indexes. */
+  /** By index ID. */
   readonly indexes: Readonly<Record<string, Counted>>;
+  /** When the count finished, or when the next one started. */
   readonly atMs: number;
+  /** How long the count took. */
   readonly tookMs: number;
 }
 
-/** See policy/policies.ts. */
+/** A resource policy. See src/api/policy/policies.ts. */
 export interface Policy {
   readonly document: string;
   readonly revision: string;
@@ -100,30 +115,30 @@ export interface Stream {
   readonly view: StreamView;
   readonly createdMs: number;
   readonly status: 'ENABLING' | 'ENABLED' | 'DISABLING' | 'DISABLED';
-  /** The versions of its table with which it began, and ended. */
+  /** The table versions at which the stream started and ended. */
   readonly since: number;
   readonly until?: number;
   readonly endedMs?: number;
   readonly policy?: Policy | undefined;
-  /** Its table is deleted, and the archive has its records. */
+  /** The table is deleted, and the stream's records are retained in the archive. */
   readonly isKept?: true;
 }
 
-/** A Kinesis data stream that the changes of a table are sent to. */
+/** A Kinesis data stream that receives the changes of a table. */
 export interface Destination {
   readonly id: string;
   readonly arn: string;
   readonly status: 'ENABLING' | 'ACTIVE' | 'DISABLING' | 'DISABLED' | 'ENABLE_FAILED';
-  /** Of the times in its records. */
+  /** The precision of the timestamps in its records. */
   readonly precision?: string | undefined;
-  /** As of a stream. */
+  /** The table versions at which the destination started and ended. */
   readonly since: number;
   readonly until?: number;
-  /** When it was told to end. */
+  /** When disabling was requested. */
   readonly endedMs?: number;
-  /** Why Kinesis has not taken the last request. */
+  /** Why the last request to Kinesis failed. */
   readonly failure?: string | undefined;
-  /** Since when it has taken none. */
+  /** The time since which Kinesis has accepted no request. */
   readonly failedMs?: number | undefined;
 }
 
@@ -131,29 +146,30 @@ export interface Backup {
   readonly id: string;
   readonly name: string;
   readonly createdMs: number;
-  /** As it was then. */
+  /** The table's metadata at the time of the backup. */
   readonly table: Table;
+  /** The point in the table's history that the backup captures. */
   readonly point: Point;
-  /** Of the system backup of a deleted table. */
+  /** Set only for the system backup of a deleted table. */
   readonly expiresMs?: number;
 }
 
-/** Where the first items of a table are from. */
+/** The origin of a restored table. */
 export interface Restored {
-  /** The name of the table that had them. */
+  /** The name of the source table. */
   readonly table: string;
-  /** A text: the id of a backup. */
+  /** A point in the source table's history, or the ID of a backup. */
   readonly from: Point | string;
   readonly atMs: number;
-  /** It is not served yet. */
+  /** The restore is still loading items, so the table does not serve requests yet. */
   readonly isFilling: boolean;
 }
 
-/** An export, an import or a bulk put: see transfer/job.ts. */
+/** Identifies an export, import or bulk put. See src/api/transfer/job.ts. */
 export interface JobName {
-  /** As it stands in ARNs. */
+  /** The resource type in the job's ARN. */
   readonly kind: 'export' | 'import' | 'bulk';
-  /** Older ones come first in their order. */
+  /** IDs sort by creation time. */
   readonly id: string;
 }
 
@@ -161,12 +177,17 @@ export interface JobName {
 export interface Member {
   readonly id: string;
   readonly region: string;
-  /** `leaving`: it will be deleted; `parting`: it will be a table of its own. */
+  /**
+   * `filling`: the member is receiving its initial copy. `leaving`: it will be deleted. `parting`:
+   * it will become a standalone table. `gone`: it is no longer a member.
+   */
   readonly state: 'filling' | 'active' | 'leaving' | 'parting' | 'gone';
-  /** Of its states, the how-manieth; 0: it is only planned. */
+  /**
+   * The version of `state`, incremented by each change. 0 means that the member is only planned.
+   */
   readonly nth: number;
   readonly isWitness?: boolean;
-  /** Of one that is leaving: the member that gets what it has. */
+  /** For a leaving member: the ID of the member to which it hands over its data. */
   readonly heir?: string;
 }
 
@@ -178,33 +199,44 @@ export interface SettingStamp {
   readonly region: string;
 }
 
-/** See global/settings.ts. Its own stamp is that of all settings that have none. */
+/**
+ * The replicated settings. See src/api/global/settings.ts. The inherited stamp applies to every
+ * setting without an entry in `stamps`.
+ */
 export interface Settings extends SettingStamp {
   readonly stamps?: Readonly<Record<string, SettingStamp>>;
   readonly values: SettingValues;
-  /** By region. */
+  /** The settings that differ in individual regions, by region. */
   readonly overrides: Readonly<Record<string, SettingValues>>;
 }
 
-/** See global/replication.ts. */
+/** A replica's view of its global table. See src/api/table/replication.ts. */
 export interface Replication {
-  /** `legacy`: of version 2017.11.29. */
+  /** `legacy` is global tables version 2017.11.29. */
   readonly kind: 'eventual' | 'strong' | 'legacy';
   readonly createdMs: number;
-  /** The id of the member that this table is. */
+  /** The member ID of this replica. */
   readonly own: string;
   readonly members: readonly Member[];
-  /** The version of the table since which it has these members, and the one that all its groups know of. */
+  /**
+   * `since` is the table version at which the membership last changed. `fenced` is the latest
+   * version that all groups enforce.
+   */
   readonly since: number;
   readonly fenced: number;
-  /** By the ids of later members: the key from which on items are still to be sent, '' for all, null for none. */
+  /**
+   * The progress of the initial copy to each member that joined later, by member ID: the key at
+   * which to resume, '' if it has not started, or null if it is complete.
+   */
   readonly filling: Readonly<Record<string, string | null>>;
   readonly settings: Settings;
-  /** It is not protected against disassociation. */
+  /** True if disassociation protection is disabled. */
   readonly mayPart?: boolean;
-  /** The member that was asked to make this one, and tells the others of it. */
+  /**
+   * The member that received the request to create this replica, and announces it to the others.
+   */
   readonly sponsor?: string;
-  /** The members for which no marks are kept here any more. */
+  /** The former members whose pending replication marks have been deleted here. */
   readonly swept?: readonly string[];
 }
 
@@ -213,56 +245,70 @@ export interface Table {
   readonly id: string;
   readonly status: 'CREATING' | 'ACTIVE' | 'DELETING';
   readonly createdMs: number;
-  /** Raised where writes that were made for what it was must not be taken any more: see fence.ts. */
+  /**
+   * Incremented when writes that were prepared for the previous definition must be rejected. See
+   * src/api/jobs/fence.ts.
+   */
   readonly version?: number;
   readonly partition: KeyAttribute;
   readonly sort?: KeyAttribute;
-  /** Undefined: on demand. */
+  /** The provisioned throughput, or undefined for on-demand billing. */
   readonly throughput?: Throughput;
-  /** When it was last put on demand; undefined: when it was created, or never. */
+  /**
+   * When the table last switched to on-demand billing. Undefined if it has been on demand since its
+   * creation, or never was.
+   */
   readonly onDemandMs?: number;
-  /** At most; negative: without end. */
+  /** The maximum on-demand throughput. A negative value means unlimited. */
   readonly onDemand?: UnitsASecond;
-  /** What it is to be ready for. */
+  /** The warm throughput: the rates that the table must be ready to serve immediately. */
   readonly warm?: UnitsASecond;
-  /** The highest rates on demand in this region. Unlike `warm`, they are not a replicated setting. */
+  /**
+   * The highest on-demand rates reached in this region. Unlike `warm`, this is not a replicated
+   * setting.
+   */
   readonly reached?: UnitsASecond;
+  /** Deletion protection is enabled. */
   readonly isProtected: boolean;
   readonly tableClass?: string;
-  /** When it was last changed. */
+  /** When the table class last changed. */
   readonly tableClassMs?: number;
-  /** When settings were changed lately that may not be changed at will: see quotas.ts. */
+  /** The times of recent changes to each rate-limited setting. See quotas.ts. */
   readonly changesMs?: Readonly<Record<string, readonly number[]>>;
-  /** Its ARN; see encryption.ts. */
+  /** The ARN of the KMS key. See encryption.ts. */
   readonly kmsKey?: string;
   readonly tags?: readonly Tag[];
   readonly policy?: Policy | undefined;
   readonly insights?: Insights;
   readonly timeToLive?: TimeToLive;
-  /** The latest is the last. */
+  /** Oldest first. */
   readonly streams?: readonly Stream[];
   readonly destinations?: readonly Destination[];
-  /** Undefined: clients cannot have it restored to a time. */
+  /** Point-in-time recovery settings, or undefined if it is disabled. */
   readonly recovery?: { readonly sinceMs: number; readonly days: number };
-  /** Its backups that are not in the archive yet. */
+  /** The backups that are not in the archive yet. */
   readonly backingUp?: readonly Backup[];
   readonly restored?: Restored;
-  /** Those that are not over. */
+  /** The unfinished exports, imports and bulk puts. */
   readonly jobs?: readonly JobName[];
-  /** It is not served yet. */
+  /** An import is still loading items, so the table does not serve requests yet. */
   readonly isImporting?: true;
   readonly replication?: Replication;
-  /** The ids of members that it is not to become: the requests that asked for them have failed. */
+  /**
+   * Member IDs under which this table must not join a global table, because the requests to add
+   * them were rolled back.
+   */
   readonly withdrawn?: readonly string[];
   readonly counts?: Counts;
-  /** Secondary indexes, by what AWS calls them. */
+  /** The local and global secondary indexes. */
   readonly local?: readonly Index[];
   readonly global?: readonly Index[];
   /**
-   * Undefined: its items stand in the groups of the config. The groups are told once they are made, and stay
-   * here as they were then.
+   * The table's initial partitions, or undefined if its items are in the shared groups that the
+   * region's config lists. Their groups are filled in once they are created, and later splits do
+   * not change this field.
    */
   readonly parts?: readonly Part[];
-  /** Who had which places when one of them split last. */
+  /** The group that owned each range of key hashes as of the latest split. */
   readonly owners?: Owners;
 }

@@ -1,4 +1,7 @@
-/** Amazon Resource Names of tables: clients may say them where a name of a table is asked for. */
+/**
+ * Amazon Resource Names (ARNs) of tables. Clients may pass an ARN wherever a table name is
+ * expected.
+ */
 export const account = '000000000000';
 /** The region in ARNs inside the endpoint. Responses carry the caller's: see callerRegion.ts. */
 export const describedRegion = 'local';
@@ -13,15 +16,18 @@ export const withRegion = (arn: string, region = describedRegion): string =>
 
 export const isTableName = (name: string): boolean => /^[a-zA-Z0-9_.-]{3,255}$/.test(name);
 
-/** The name in the ARN of a table. Of its region and account: see foreignArns.ts. */
+/**
+ * Extracts the name from a table ARN. The region and account are checked in
+ * src/api/policy/foreignArns.ts.
+ */
 export const nameInArn = (arn: string): string | undefined =>
   /^arn:aws[a-z-]*:dynamodb:[a-z0-9-]+:\d{12}:table\/([a-zA-Z0-9_.-]{3,255})$/.exec(arn)?.[1];
 
-/** The name of the table, whichever of both was given. */
+/** Returns the table name, given either a name or an ARN. */
 export const nameOfTable = (nameOrArn: string): string =>
   nameOrArn.startsWith('arn:') ? (nameInArn(nameOrArn) ?? nameOrArn) : nameOrArn;
 
-/** Of what belongs to a table, such as a stream: `ARN/KIND/LABEL`. */
+/** Parses the ARN of a table's subresource, such as a stream: `TABLE_ARN/KIND/LABEL`. */
 export function partInArn(
   arn: string,
   kind: string,

@@ -1,8 +1,12 @@
 /**
- * The tables of a region: items of a table that has no name, in one partition, in the order of their
- * names. Those that have groups for themselves stand with the metadata; older ones, and their items, in the
- * groups of the config. What must hold: a name stands for one table at a time; a table that was made anew is another
- * one, with an id of its own, and meets nothing of the one before.
+ * The table catalog of a region, and this endpoint's cache of it. Table records are items of an
+ * unnamed internal table, in one partition, sorted by name. A table with dedicated groups has its
+ * record in the metadata group. A legacy table has its record and its items in the shared groups
+ * that the region's config lists.
+ *
+ * Invariants:
+ * - A name refers to one table at a time.
+ * - A recreated table has a new ID, and sees none of its predecessor's data.
  */
 import { changeText } from '../../item/change.ts';
 import type { Change } from '../../item/change.ts';
@@ -31,7 +35,10 @@ export const isServed = (table: Table): boolean =>
   passingStatus(table) === undefined &&
   !isOfWitness(table.name);
 
-/** For what changes a table itself. */
+/**
+ * Throws `ResourceInUseException` if the table is being created or deleted. Call this before
+ * changing its settings.
+ */
 export function refuseDeleted(table: Table): void {
   if (isServed(table)) return;
   const what = [table.status, passingStatus(table)].includes('DELETING') ? 'deleted' : 'created';
@@ -40,25 +47,33 @@ export function refuseDeleted(table: Table): void {
   );
 }
 
-/** Its own first. */
+/** The IDs under which the table stores data, starting with its own. */
 const idsOf = (table: Table): readonly string[] => [
   table.id,
   ...[...(table.local ?? []), ...(table.global ?? [])].map((index) => index.id),
   ...replicationIds(table),
 ];
 
-/** Before there was a group for metadata. */
+/** The key prefix of table records that were written before the metadata group existed. */
 const ofOlder = partitionPrefix('0'.repeat(tableIdLength), '');
 const ofTables = partitionPrefix(tablesId, '');
 const keyOf = ({ name, parts }: Table): string => (parts ? ofTables : ofOlder) + name;
-/** Names are ASCII. */
+/** Sorts after every table name, because names are ASCII. */
 const afterNames = '\u007f';
-/** So long a table is taken for what it was: another endpoint may have deleted it. */
+/**
+ * How long a definition is cached. It is short, because another endpoint may have deleted the
+ * table.
+ */
 export const knownMs = 1_000;
-/** One that is in use is asked for again at this age, so that no request waits for the answer. */
+/**
+ * A cached definition that is in use is refreshed at this age, so that no request waits for the
+ * read.
+ */
 const renewedMs = 750;
 const tablesAtOnce = 100;
-/** Whoever looks at all tables does so every second or less often. */
+/**
+ * How long the list of all tables is cached. Background workers poll it at most once per second.
+ */
 const seenMs = 500;
 const none: Attributes = new Map();
 
@@ -74,13 +89,13 @@ const read = (text: string): Table => tableIn(text);
 interface TablesOptions {
   readonly items: ItemClient;
   readonly clock: Clock;
-  /** Of the wall clock. */
+  /** The wall clock. */
   readonly nowMs: () => number;
-  /** Undefined: new tables stand in the groups of the config. */
+  /** If undefined, new tables use the shared groups. */
   readonly groups?: TableGroups | undefined;
 }
 
-/** A table that is being made is looked at so often by who waits for it, and so long. */
+/** The polling interval and the timeout when waiting for a table to be created. */
 const makingMs = 20;
 const makingMsMax = 30_000;
 
@@ -91,35 +106,38 @@ interface TablesPage {
 
 interface Known {
   readonly table: Table;
-  readonly askedMs: number;
-  readonly askedWallMs: number;
-  isRenewed: boolean;
+  readonly readAtMs: number;
+  readonly readAtWallMs: number;
+  isRefreshing: boolean;
 }
 
-/** A question for a table that is under way. */
+/** A read of a table record that is in flight. */
 interface Question {
   readonly name: string;
-  /** This endpoint has changed the table since: the answer may be of before. */
-  isOvertaken: boolean;
+  /** This endpoint changed the table after the read began, so the result may be stale. */
+  isInvalidated: boolean;
 }
 
 interface Lookup {
   readonly found: Promise<Table | undefined>;
-  readonly beganMs: number;
+  readonly startMs: number;
 }
 
-/** Joins the one that is under way, unless its answer would be too old to be known by. */
+/**
+ * Joins the lookup that is in flight, unless it began so long ago that its result could not be
+ * cached.
+ */
 function once(
   underWay: Map<string, Lookup>,
   { name, nowMs }: { readonly name: string; readonly nowMs: number },
   begin: () => Lookup['found'],
 ): Lookup['found'] {
   const earlier = underWay.get(name);
-  if (earlier !== undefined && nowMs - earlier.beganMs < knownMs) return earlier.found;
+  if (earlier !== undefined && nowMs - earlier.startMs < knownMs) return earlier.found;
   const found = begin().finally(() => {
     if (underWay.get(name)?.found === found) underWay.delete(name);
   });
-  underWay.set(name, { found, beganMs: nowMs });
+  underWay.set(name, { found, startMs: nowMs });
   return found;
 }
 
@@ -148,22 +166,23 @@ export class Tables {
     return this.#last.staleCount;
   }
 
-  /** As it is now. */
+  /** Reads the current definition, bypassing the cache. */
   async find(nameOrArn: string): Promise<Table | undefined> {
     const name = nameOfTable(nameOrArn);
-    // From when it was asked: the endpoint may be held up before it sees the answer.
-    const [askedMs, askedWallMs] = [this.#clock.nowMs(), this.#nowMs()];
-    const question = { name, isOvertaken: false };
+    // The cache entry's age counts from the start of the read, because the process may pause before
+    // it sees the result.
+    const [readAtMs, readAtWallMs] = [this.#clock.nowMs(), this.#nowMs()];
+    const question = { name, isInvalidated: false };
     this.#questions.add(question);
     try {
       const order = this.#last.beginRead();
       const stored = await this.#stored(name);
       const table = stored && (await this.#made(stored));
       this.#last.set(name, table, order);
-      const isOld = question.isOvertaken && table === stored;
+      const isOld = question.isInvalidated && table === stored;
       if (table === undefined) this.#known.delete(name);
       else if (table.status !== 'CREATING' && !isFilling(table) && !isOld)
-        this.#known.set(name, { table, askedMs, askedWallMs, isRenewed: false });
+        this.#known.set(name, { table, readAtMs, readAtWallMs, isRefreshing: false });
       return table;
     } finally {
       this.#questions.delete(question);
@@ -175,7 +194,7 @@ export class Tables {
   }
 
   async #stored(name: string): Promise<Table | undefined> {
-    // One after the other: a table with groups of its own then needs no group of the config.
+    // Read sequentially, so that a table with dedicated groups does not depend on a shared group.
     for (const place of await this.#places()) {
       const text = await this.#items.get(place + name, false);
       if (text !== null) return read(text);
@@ -191,7 +210,7 @@ export class Tables {
     return parts && this.#groups?.made(id, parts, isGone);
   }
 
-  /** Whoever sees first that its groups are made writes that down. */
+  /** The first endpoint to see that a new table's groups exist marks the table `ACTIVE`. */
   async #made(table: Table): Promise<Table> {
     if (table.status !== 'CREATING') return this.#place(table);
     const parts = await this.#groupsOf(table);
@@ -203,13 +222,13 @@ export class Tables {
 
   #place(table: Table): Table {
     const { parts, owners, status } = table;
-    // Its groups are known once they are made, and then for good.
+    // The initial groups are known once they are created, and do not change afterward.
     if (parts !== undefined && status !== 'CREATING')
       this.#items.place(idsOf(table), parts, owners);
     return table;
   }
 
-  /** Waits for a table that is being made. */
+  /** Like `find`, but waits for a table that is being created. */
   async findMade(name: string): Promise<Table | undefined> {
     const untilMs = this.#clock.nowMs() + makingMsMax;
     for (;;) {
@@ -224,21 +243,25 @@ export class Tables {
     return this.#last.orLast(name, () => this.findMade(name));
   }
 
-  /** All who come meanwhile wait for the same answer: an endpoint that begins asks once for each table. */
+  /**
+   * Concurrent callers share one lookup, so an endpoint with a cold cache reads each table once.
+   */
   #findOnce(name: string): Promise<Table | undefined> {
     return once(this.#finding, { name, nowMs: this.#clock.nowMs() }, () => this.findMade(name));
   }
 
-  /** As it was lately; undefined: that is not known without asking. */
+  /** Returns the cached definition, or undefined if there is none or it has expired. */
   known(name: string): Table | undefined {
     const known = this.#known.get(name);
     if (known === undefined) return undefined;
-    // The wall clock may be set back, and the other one stands still while a machine sleeps.
-    const ageMs = Math.max(this.#clock.nowMs() - known.askedMs, this.#nowMs() - known.askedWallMs);
+    // Use both clocks: the wall clock can be set back, and the monotonic clock stops while the
+    // machine sleeps.
+    const ageMs = Math.max(this.#clock.nowMs() - known.readAtMs, this.#nowMs() - known.readAtWallMs);
     if (ageMs >= knownMs) return undefined;
-    if (ageMs >= renewedMs && !known.isRenewed) {
-      known.isRenewed = true;
-      // Where it fails the record runs out, and whoever then asks is told why.
+    if (ageMs >= renewedMs && !known.isRefreshing) {
+      known.isRefreshing = true;
+      // If the refresh fails, the entry expires, and the next request reads again and reports the
+      // error.
       this.#lookOnce(name).catch(() => undefined);
     }
     return known.table;
@@ -248,17 +271,20 @@ export class Tables {
     return once(this.#looking, { name, nowMs: this.#clock.nowMs() }, () => this.find(name));
   }
 
-  /** As it was lately, whatever is being done to it. */
+  /** Returns the cached or freshly read definition, whatever the table's status is. */
   async lately(name: string): Promise<Table | undefined> {
     return this.known(name) ?? this.#last.orLast(name, () => this.#lookOnce(name));
   }
 
-  /** Whether there was one of that name when it was last looked for. */
+  /** Whether a table of this name existed at the last lookup. */
   isKnown(name: string): boolean {
     return (this.#known.has(name) || this.#last.stale(name) !== undefined) && !isOfWitness(name);
   }
 
-  /** For its items: as it was lately. Throws `ResourceNotFoundException`. */
+  /**
+   * Returns a possibly cached definition for item operations. Throws `ResourceNotFoundException`
+   * unless the table serves requests.
+   */
   async get(nameOrArn: string): Promise<Table> {
     const name = nameOfTable(nameOrArn);
     const known = this.known(name);
@@ -268,14 +294,17 @@ export class Tables {
     return table;
   }
 
-  /** The one of an id, as it was lately unless `isStale`; undefined: it is gone for good. */
+  /**
+   * Returns the table with this ID, from the cache unless `isStale`. Undefined means that it is
+   * permanently deleted.
+   */
   async withId(name: string, id: string, isStale: boolean): Promise<Table | undefined> {
     const known = isStale ? undefined : (this.#last.stale(name) ?? this.#known.get(name)?.table);
     const table = known?.id === id ? known : await this.find(name);
     return table?.id === id && table.status === 'ACTIVE' ? table : undefined;
   }
 
-  /** A write was not taken since the table has changed: what it is now. Throws where it is gone. */
+  /** Rereads a table after a fence rejected a write. Throws if the table was deleted. */
   async newer({ name, id, version = 0 }: Table): Promise<Table> {
     const table = await this.find(name);
     if (table?.id !== id || !isServed(table)) throw notThere();
@@ -283,7 +312,10 @@ export class Tables {
     return table;
   }
 
-  /** `table`: as it is after a put. */
+  /**
+   * Conditionally writes or deletes a table record, and invalidates the cache. For a put, `table`
+   * is the new definition.
+   */
   async #change(table: Table, condition: string, change: Change): Promise<boolean> {
     const expressions = new Expressions(new Map([['#table', 'table']]), change.values);
     const tested = {
@@ -296,11 +328,11 @@ export class Tables {
     this.#known.delete(table.name);
     this.#finding.delete(table.name);
     this.#looking.delete(table.name);
-    for (const each of this.#questions) if (each.name === table.name) each.isOvertaken = true;
+    for (const each of this.#questions) if (each.name === table.name) each.isInvalidated = true;
     return isDone;
   }
 
-  /** False: there is one of that name. */
+  /** Returns false if the name is taken. */
   async create(asked: Table): Promise<boolean> {
     const table = await this.#withParts(asked);
     const change = { kind: 'put', item: written(table), values: none } as const;
@@ -309,7 +341,7 @@ export class Tables {
     return true;
   }
 
-  /** Of a name that no older table has. */
+  /** Assigns dedicated partitions, unless a legacy table has this name. */
   async #withParts(table: Table): Promise<Table> {
     if (this.#groups === undefined) return table;
     const untilMs = this.#clock.nowMs() + makingMsMax;
@@ -322,8 +354,8 @@ export class Tables {
   }
 
   /**
-   * Gives the table as `change` made it of what it was: whoever else changed it meanwhile is not
-   * overwritten. Undefined: there is none.
+   * Applies `change` with compare-and-swap, and retries after a concurrent update. Returns the
+   * updated table, or undefined if it does not exist.
    */
   async update(name: string, change: (table: Table) => Table): Promise<Table | undefined> {
     for (;;) {
@@ -341,7 +373,7 @@ export class Tables {
     return this.#change(after, '#table = :before', put);
   }
 
-  /** Its name is free again. */
+  /** Deletes the table's record, which frees its name. */
   async endDeletion(table: Table): Promise<void> {
     const values: Attributes = new Map([[':id', { type: 'S', value: table.id }]]);
     await this.#change(table, 'id = :id', { kind: 'delete', values });
@@ -349,8 +381,9 @@ export class Tables {
   }
 
   /**
-   * As they were a moment ago: all that goes on beside requests looks at them together. Older tables are left out
-   * while the group of the config is away that lists them: the others do not need it.
+   * Returns a briefly cached list of all tables, which the background workers share. Legacy tables
+   * are omitted while the shared group that lists them is unavailable, because the other tables do
+   * not depend on it.
    */
   all(): Promise<readonly Table[]> {
     const nowMs = this.#clock.nowMs();
@@ -369,7 +402,7 @@ export class Tables {
     }
   }
 
-  /** As they are now. */
+  /** Reads all tables, bypassing the cache. */
   async readAll(): Promise<readonly Table[]> {
     return this.#readIn(await this.#places());
   }
@@ -387,7 +420,7 @@ export class Tables {
     return tables;
   }
 
-  /** In the order of their names, those after `after`. */
+  /** Lists the tables whose names follow `after`, in name order. */
   async list(after: string, max: number): Promise<TablesPage> {
     return this.#listIn(await this.#places(), after, max);
   }
@@ -401,7 +434,7 @@ export class Tables {
       }),
     );
     const all = pages.map(({ items, isCut }) => ({ tables: items.map(read), isCut }));
-    // What comes after the end of a page that was cut is not known yet.
+    // Drop names beyond the end of a truncated page, because unread tables may precede them.
     const ends = all.flatMap(({ tables, isCut }) => (isCut ? tables.at(-1)!.name : []));
     const found = all
       .flatMap(({ tables }) => tables)

@@ -1,4 +1,8 @@
-/** The tags of tables. What must hold: a table has one value for a key, and no more tags than AWS allows. */
+/**
+ * Table tags.
+ *
+ * Invariant: a table has one value per tag key, and no more tags than AWS allows.
+ */
 import { arnNotThere, invalidValues, validation } from '../errors.ts';
 import type { Parameters } from '../input/parameters.ts';
 import { nameInArn } from './tableArn.ts';
@@ -7,7 +11,7 @@ import type { Table, Tag } from './table.ts';
 import type { Tables } from './tables.ts';
 
 const tagsMax = 50;
-/** Of keys that only AWS gives. */
+/** The prefix of tag keys that only AWS may assign. */
 const reserved = 'aws:';
 const allowed = /^[\p{L}\p{Z}\p{N}+\-=._:/@]*$/u;
 

@@ -1,6 +1,9 @@
 /**
- * `OnDemandThroughput` and `WarmThroughput`, of tables and of their indexes. What must hold: what a request
- * does not name stays as it is; what a table is kept ready for never shrinks.
+ * The `OnDemandThroughput` and `WarmThroughput` settings of tables and indexes.
+ *
+ * Invariants:
+ * - A value that a request omits is unchanged.
+ * - Warm throughput never decreases.
  */
 import { onDemandUnits } from '../../services/admission/tableLimits.ts';
 import { invalidValues } from '../errors.ts';
@@ -22,7 +25,7 @@ const names = {
   OnDemandThroughput: { read: 'MaxReadRequestUnits', write: 'MaxWriteRequestUnits' },
   WarmThroughput: { read: 'ReadUnitsPerSecond', write: 'WriteUnitsPerSecond' },
 };
-/** Of `OnDemandThroughput`: without end. */
+/** In `OnDemandThroughput`, this means unlimited. */
 const none = -1;
 
 function askedIn(given: Parameters, parameter: keyof typeof names): Asked | undefined {
@@ -45,24 +48,30 @@ export function limitsIn(given: Parameters): LimitsAsked {
   return { ...(onDemand && { onDemand }), ...(warm && { warm }) };
 }
 
-/** The highest of what was requested, what it has reached on demand, and what it may consume anyway. */
+/**
+ * The warm throughput: the highest of the requested value, the on-demand peak, and the throughput
+ * that is allowed anyway.
+ */
 export const warmOf = ({ throughput, warm, reached }: Limited, kind: Kind): number =>
   Math.max(warm?.[kind] ?? 0, reached?.[kind] ?? 0, (throughput ?? onDemandUnits)[kind]);
 
-/** With these units from now on it is still ready for what it was; nothing where that needs no record. */
+/**
+ * Preserves the warm throughput when the allowed throughput changes to `units`. Returns no field if
+ * `units` already covers it.
+ */
 function keptWarm(before: Limited, units: UnitsASecond): Pick<Limited, 'warm'> {
   if (kinds.every((kind) => warmOf(before, kind) <= units[kind])) return {};
   return { warm: { read: warmOf(before, 'read'), write: warmOf(before, 'write') } };
 }
 
-/** Paid by the request from now on. */
+/** Switches to on-demand billing. */
 export function toOnDemand<T extends Limited>(before: T): Omit<T, 'throughput'> {
   const { throughput, ...rest } = before;
   if (throughput === undefined) return rest;
   return { ...rest, ...keptWarm(before, onDemandUnits) };
 }
 
-/** Paid by these units from now on, which leaves no place for the limits of on demand. */
+/** Switches to provisioned billing, which removes the on-demand limits. */
 export function toProvisioned<T extends Limited>(
   before: T,
   throughput: Throughput,
@@ -90,7 +99,7 @@ const merged = (before: UnitsASecond | undefined, { read, write }: Asked): Units
   write: write ?? before?.write ?? none,
 });
 
-/** `before`: as it is paid for from now on. */
+/** `before` must already have its new billing mode. */
 export function withLimits<T extends Limited>(before: T, asked: LimitsAsked): T {
   check(before, asked);
   const { onDemand, warm } = asked;
