@@ -1,13 +1,14 @@
-/** The actions that policies of tables, and of streams, are about. */
+/** The IAM actions that table policies and stream policies can refer to. */
 import { inputs } from '../input/inputs.ts';
 
 const ofPolicies = ['DeleteResourcePolicy', 'GetResourcePolicy', 'PutResourcePolicy'];
 const readingStreams = ['DescribeStream', 'GetRecords', 'GetShardIterator'];
 
-/** Of the account, of backups and of jobs. Every other operation is one of a table. */
+/** Operations on the account, backups and jobs. Every other operation applies to a table. */
 const ofOthers =
   /^(CreateTable|ImportTable|RestoreTableFromBackup|DescribeLimits|DescribeEndpoints|(Describe|Delete)(Backup|Export|Import)|List(?!Tags).*|.*GlobalTable.*)$/;
 
+/** Actions that name one part of a transaction or a PartiQL request. */
 const ofParts = [
   'ConditionCheckItem',
   'PartiQLDelete',
@@ -16,7 +17,10 @@ const ofParts = [
   'PartiQLUpdate',
 ];
 
-/** What AWS's own services do. No request is called so, and no policy is asked where regions do it. */
+/**
+ * Actions that only AWS's own services perform. No request has such a name, and replication between
+ * regions does not consult policies.
+ */
 export const serviceActions = [
   'AssociateTableReplica',
   'CreateTableReplica',

@@ -1,6 +1,10 @@
 /**
- * Whether a request is served: by the policies of what it names, and the rights of its key. What must hold:
- * a policy is known as long ago as its table is; a request for tables that are known waits for nothing.
+ * Decides whether a request is allowed, from the policies of the resources that it names and the
+ * rights of its access key.
+ *
+ * Invariants:
+ * - A policy is cached with its table, and is no more stale than the table's definition.
+ * - A request whose tables are all cached is checked synchronously.
  */
 import { askedIn, authorize } from './authorization.ts';
 import type { Asked } from './authorization.ts';
@@ -18,7 +22,10 @@ import { streamAt } from './policies.ts';
 import { verdictOf } from './verdict.ts';
 import type { Verdict } from './verdict.ts';
 
-/** Its parameters are right, each for itself: so it names few tables, and short statements. */
+/**
+ * A request whose parameters have each been validated, which bounds the number of tables and the
+ * length of statements.
+ */
 export interface Request {
   readonly caller: Caller;
   readonly operation: string;
@@ -39,7 +46,7 @@ function policyFor(table: Guarded, operation: string, { stream }: Asked): Policy
   return streamActions.has(operation) ? streamAt(table, stream)?.policy : undefined;
 }
 
-/** No index has a longer name, and a statement may say any. */
+/** The longest valid index name. A PartiQL statement can contain a name of any length. */
 const nameMax = 255;
 
 function partOf({ index, stream }: Asked): string {
@@ -65,7 +72,7 @@ function check(
   tableOf: (name: string) => Guarded | undefined,
 ): void {
   const { caller, operation, json } = request;
-  // As AWS's root can, whoever may do all can undo a policy that locks everybody out.
+  // Like AWS's root user, an unrestricted key can delete a policy that locks everyone out.
   if (caller.rights === undefined && operation === 'DeleteResourcePolicy') return;
   const verdict = (asked: Asked): Verdict => verdictOn(request, asked, tableOf(asked.table));
   const denied = all.find((asked) => verdict(asked) === 'Deny');
@@ -82,7 +89,10 @@ function check(
 const lacksStream = (table: Table | undefined, { stream }: Asked): boolean =>
   stream !== undefined && streamAt(table ?? {}, stream) === undefined;
 
-/** The stream of a deleted table keeps its policy as long as it can be read. A request names one stream at most. */
+/**
+ * Loads the policies for one access. The stream of a deleted table keeps its policy for as long as
+ * it is readable. A request names at most one stream.
+ */
 async function guarded(context: Context, asked: Asked): Promise<Guarded | undefined> {
   const table = await context.tables.lately(asked.table);
   if (!lacksStream(table, asked)) return table;
@@ -107,7 +117,9 @@ async function checkLater(
   check(request, all, (name) => found[names.indexOf(name)]);
 }
 
-/** Throws `AccessDeniedException`, or rejects with it. */
+/**
+ * Throws or rejects with `AccessDeniedException`. Returns a promise only if a table must be loaded.
+ */
 export function admit(context: Context, request: Request): Promise<void> | undefined {
   const all = askedIn(request.operation, request.json);
   const known = all.map(({ table }) => context.tables.known(table));

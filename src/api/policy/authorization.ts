@@ -1,6 +1,7 @@
 /**
- * Whether a client's key is for the tables that a request names. What must hold: a request whose tables are not
- * known is refused to a key that is not for all.
+ * Checks that a client's access key has rights to the tables that a request names.
+ *
+ * Invariant: a request whose tables cannot be determined requires a key with rights to all tables.
  */
 import { parse } from '../../item/partiql/syntax.ts';
 import { accessDenied } from '../errors.ts';
@@ -10,7 +11,7 @@ import { inputs } from '../input/inputs.ts';
 import { readIterator } from '../stream/shardIterator.ts';
 import { transferRights } from '../transfer/transferRights.ts';
 
-/** See services/region/clientKeys.ts. */
+/** The table name patterns that a key may read and write. See src/services/region/clientKeys.ts. */
 export interface Rights {
   readonly read: readonly string[];
   readonly write: readonly string[];
@@ -41,13 +42,14 @@ const reading: readonly string[] = [
 const naming = ['TableName', 'ResourceArn', 'RequestItems', 'IndexName'];
 const anyTable = '*';
 
+/** One resource that a request reads or writes. */
 export interface Asked {
   readonly table: string;
   readonly writes: boolean;
-  /** What policies call it; undefined: as its operation. */
+  /** The action name in policies. Defaults to the name of the operation. */
   readonly action?: string;
   readonly index?: string | undefined;
-  /** The label of a stream of the table. */
+  /** The label of one of the table's streams. */
   readonly stream?: string;
 }
 
@@ -58,7 +60,10 @@ const statementActions = {
   delete: 'PartiQLDelete',
 };
 
-/** A statement that cannot be read does nothing, and is refused by its own reason. */
+/**
+ * A statement that cannot be parsed accesses nothing, and is rejected later with its own syntax
+ * error.
+ */
 function inStatement(text: unknown): readonly Asked[] {
   if (typeof text !== 'string') return [];
   try {
@@ -79,7 +84,7 @@ const objectsIn = (value: unknown): readonly Json[] =>
     ? value.filter((each): each is Json => typeof each === 'object' && each !== null)
     : [];
 
-/** Of one item of a transaction. */
+/** The accesses of one item of a transaction. */
 function inActions(actions: Json): readonly Asked[] {
   return ['ConditionCheck', 'Delete', 'Get', 'Put', 'Update'].flatMap((kind) => {
     const name = objectsIn([actions[kind]])[0]?.['TableName'];
@@ -102,7 +107,7 @@ function inStream(arn: unknown, writes = false): readonly Asked[] {
   return [{ table, writes, stream: label }];
 }
 
-/** It reads one table, and writes another. */
+/** A restore reads one table and writes another. */
 function inRestore({
   BackupArn,
   SourceTableName,
@@ -131,7 +136,8 @@ export function askedIn(operation: string, json: Json): readonly Asked[] {
   if (operation.startsWith('RestoreTable')) return inRestore(json);
   if (operation === 'DescribeBackup' || operation === 'DeleteBackup')
     return [inPart(json['BackupArn'], 'backup', operation === 'DeleteBackup')];
-  // A parameter that the operation has not got tells nothing of what it does.
+  // Ignore parameters that the operation does not define, because they do not affect what it
+  // accesses.
   const members = inputs.get(operation)?.members;
   const [TableName, ResourceArn, RequestItems, IndexName] = naming.map((name) =>
     members?.has(name) === true ? json[name] : undefined,
@@ -146,9 +152,12 @@ export function askedIn(operation: string, json: Json): readonly Asked[] {
   return tables.map((table) => ({ table, writes, index }));
 }
 
-/** A regular expression would take minutes for a name that is far too long, and those come here too. */
+/**
+ * Matches a `*` pattern. A regular expression could take minutes on an overlong name, and names are
+ * not yet validated here.
+ */
 function isLike(table: string, pattern: string): boolean {
-  // A pattern for tables, such as `s*`, is for no bucket.
+  // A table pattern such as `s*` must not match a bucket.
   if (pattern !== anyTable && table.includes('://') !== pattern.includes('://')) return false;
   const [first = '', ...parts] = pattern.split('*');
   const last = parts.pop();
@@ -165,7 +174,10 @@ function isLike(table: string, pattern: string): boolean {
 export const mayRead = (table: string, { read, write }: Rights): boolean =>
   [...read, ...write].some((pattern) => isLike(table, pattern));
 
-/** Throws `AccessDeniedException`. `isGranted`: by a policy, beyond the rights. */
+/**
+ * Throws `AccessDeniedException`. `isGranted` reports whether a policy allows an access that the
+ * key's rights do not.
+ */
 export function authorize(
   operation: string,
   json: Json,

@@ -1,6 +1,7 @@
 /**
- * The conditions of a statement, which are about who asks. What must hold: a condition that the endpoint
- * cannot decide is never taken for true or for false.
+ * Evaluates the conditions of a policy statement. All supported condition keys describe the caller.
+ *
+ * Invariant: a condition that the endpoint cannot evaluate is never treated as true or as false.
  */
 import type { Caller } from '../context.ts';
 import { account } from '../table/tableArn.ts';
@@ -9,10 +10,10 @@ import { fits } from './wildcards.ts';
 export const callerArn = ({ keyId }: Pick<Caller, 'keyId'>): string | undefined =>
   keyId && `arn:aws:iam::${account}:user/${keyId}`;
 
-/** By operator, and then by key: the values of which one is to fit. */
+/** By operator and then by condition key: the values, of which one must match. */
 export type Conditions = Readonly<Record<string, Readonly<Record<string, readonly string[]>>>>;
 
-/** AWS tells no capital letters from small ones in these. */
+/** The supported condition keys, in lowercase because AWS compares them case-insensitively. */
 const keys = new Map<string, (caller: Caller) => string | undefined>([
   ['aws:principalaccount', () => account],
   ['aws:principalarn', callerArn],
@@ -58,7 +59,7 @@ const operators = new Map<string, Test>([
   ['Null', (value, among) => equalsInAnyCase(String(value === undefined), among)],
 ]);
 
-/** The first operator or key that cannot be decided; undefined: all can. */
+/** Returns the first key or operator that is not supported, or undefined if all are. */
 export function undecidedIn(conditions: Conditions): string | undefined {
   const entries = Object.entries(conditions);
   const named = entries.flatMap(([, byKey]) => Object.keys(byKey));
@@ -68,21 +69,24 @@ export function undecidedIn(conditions: Conditions): string | undefined {
   );
 }
 
-/** The id of the key that a principal stands for. */
+/** Returns the access key ID that a user principal refers to. */
 export const keyIdIn = (principal: string): string | undefined =>
   /^arn:aws[a-z-]*:iam::\d{12}:user\/(?:[^*?]*\/)?([^*?/]+)$/.exec(principal)?.[1];
 
-/** One user is the same in a condition as in a principal, whatever account or path is named. */
+/** Normalizes a user ARN. In conditions, as in principals, the account and path are ignored. */
 function asCaller(value: string): string {
   const keyId = keyIdIn(value);
   return keyId === undefined ? value : callerArn({ keyId })!;
 }
 
-/** Whether a value fits somebody whom nobody can have meant. */
+/**
+ * Whether a pattern is broad enough to match any caller. It is tested against a name that no real
+ * user has.
+ */
 export const fitsAnybody = (value: string): boolean =>
   ['\0', callerArn({ keyId: '\0' })!].some((stranger) => fits(stranger, value));
 
-/** Of conditions that can be decided. */
+/** Whether all conditions hold for the caller. They must all be supported. */
 export const holdFor = (conditions: Conditions, caller: Caller): boolean =>
   Object.entries(conditions).every(([operator, byKey]) =>
     Object.entries(byKey).every(([key, among]) =>

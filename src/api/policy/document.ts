@@ -1,6 +1,10 @@
 /**
- * Resource policies as clients write them. What must hold: what is no policy by IAM's grammar is refused,
- * in its words; a statement has all of its lists, however shortly it was written.
+ * Parses resource policy documents.
+ *
+ * Invariants:
+ * - A document that violates IAM's grammar is rejected with IAM's error message.
+ * - A parsed statement always has lists, even if the document used the shorthand for a single
+ *   value.
  */
 import { z } from 'zod';
 import { textBytes } from '../../item/size.ts';
@@ -41,7 +45,10 @@ const document = z.strictObject({
   Statement: oneOrMore(statement).optional(),
 });
 
-/** What a statement names; `isNot`: it is about all others. */
+/**
+ * The names in one element of a statement. With `isNot`, as in `NotAction`, it matches all other
+ * names.
+ */
 export interface Named {
   readonly names: readonly string[];
   readonly isNot: boolean;
@@ -49,7 +56,7 @@ export interface Named {
 
 export interface Statement {
   readonly isDeny: boolean;
-  /** Accounts and ARNs as they are, and others as `Service:NAME`. */
+  /** Accounts and ARNs appear verbatim, and other principals in the form `Service:NAME`. */
   readonly principals: Named;
   readonly actions: Named;
   readonly resources: Named;
@@ -85,7 +92,7 @@ function statementOf(given: z.infer<typeof statement>): Statement {
 
 function jsonIn(text: string): unknown {
   try {
-    // zod passes over this name, and a statement would hold without what stands under it.
+    // zod ignores this property name, so a statement would apply without the conditions under it.
     return JSON.parse(text, (name, value: unknown) => {
       if (name === '__proto__') throw new SyntaxError(name);
       return value;

@@ -1,6 +1,8 @@
 /**
- * ARNs of other accounts and regions. What must hold: none of them is taken for the table of that name here,
- * since a program that copies or deletes by ARNs would meet the wrong one.
+ * Rejects ARNs of other accounts and regions.
+ *
+ * Invariant: such an ARN never resolves to the local table of the same name, because a program that
+ * copies or deletes by ARN would then affect the wrong table.
  */
 import { parse } from '../../item/partiql/syntax.ts';
 import { Refused } from '../../item/refused.ts';
@@ -14,10 +16,10 @@ import { callerArn } from './conditions.ts';
 import { account, describedRegion } from '../table/tableArn.ts';
 
 const ofDynamo = /^arn:aws[a-z-]*:dynamodb:([a-z0-9-]+):(\d{12}):table\//;
-/** Of parameters that name a table, or what belongs to one. */
+/** Matches the names of parameters that identify a table or one of its resources. */
 const naming = /(?:TableName|Arn)$/;
 
-/** A statement that cannot be read is refused by its own reason. */
+/** A statement that cannot be parsed is rejected later with its own syntax error. */
 function tablesOf(statement: string): readonly string[] {
   try {
     return statement.includes('arn:') ? [parse(statement).raw.table] : [];
@@ -27,7 +29,7 @@ function tablesOf(statement: string): readonly string[] {
   }
 }
 
-/** All that may be such an ARN. */
+/** Yields every string in the request that may be a DynamoDB ARN. */
 function* namesIn({ members }: Structure, json: Json): Generator<string> {
   for (const name in json) {
     const [given, shape] = [json[name], members.get(name)?.shape];
@@ -42,7 +44,7 @@ function* namesIn({ members }: Structure, json: Json): Generator<string> {
   }
 }
 
-/** A client may sign for a region of any name, and takes this one to be called so. */
+/** A client may sign for any region name, and then expects this region to have that name. */
 const isHere = (region: string, { regions }: Context, caller: Caller): boolean =>
   [describedRegion, regions.own, caller.region].includes(region);
 

@@ -1,6 +1,7 @@
 /**
- * The policies of tables and of streams, as they are attached. What must hold: none is kept that forbids
- * something which the endpoint would not keep anybody from.
+ * Validates and attaches the resource policies of tables and streams.
+ *
+ * Invariant: a policy is never stored if it has a `Deny` that the endpoint cannot enforce.
  */
 import type { Context } from '../context.ts';
 import {
@@ -25,20 +26,23 @@ import type { Statement } from './document.ts';
 import { isAccount, isAction, resourceIn, undecided } from './verdict.ts';
 import { fits } from './wildcards.ts';
 
-/** They stand in the record of their table, and it may have had many streams within a day. */
+/**
+ * Stream policies are stored in the table's metadata, and a table can have many streams within a
+ * day.
+ */
 const streamPoliciesMax = 4;
 
-/** A table, or one of its streams. */
+/** The resource to which a policy is attached: a table, or one of its streams. */
 export interface Holder {
   readonly table: string;
-  /** Of the stream. */
+  /** The label of the stream. Undefined for the table itself. */
   readonly label?: string | undefined;
 }
 
 export const holderIn = (arn: string): Holder =>
   partInArn(arn, 'stream') ?? { table: nameOfResource(arn) };
 
-/** The end of its ARN. */
+/** The resource part of the target's ARN. */
 export const resourceOf = ({ table, label }: Holder): string =>
   label === undefined ? `table/${table}` : `table/${table}/stream/${label}`;
 
@@ -62,7 +66,7 @@ function checkNames({ principals, actions, resources }: Statement, { label }: Ho
   if (other !== undefined) throw invalidPolicy(`The resource "${other}" is not a DynamoDB ARN`);
 }
 
-/** Whether it can stand for the holder, or for an index that it has or will have. */
+/** Whether an ARN pattern can match the target, or one of its current or future indexes. */
 function isOf(holder: Holder, arn: string): boolean {
   const [pattern, own] = [resourceIn(arn), resourceOf(holder)];
   const index = `${own}/index/${pattern.split('/').at(-1)}`;
@@ -82,7 +86,7 @@ function checkDeny(statement: Statement, holder: Holder): void {
   const what = undecided(statement) ?? unknown ?? unasked;
   if (what !== undefined)
     throw validation(
-      `This endpoint cannot enforce a Deny with ${what}, and so does not keep the policy. It knows its keys as ` +
+      `This endpoint cannot enforce a Deny with ${what}, so the policy was not stored. It supports its access keys as ` +
         'users, and the condition keys aws:PrincipalAccount, aws:PrincipalArn, aws:SecureTransport and aws:username',
     );
   if (!resources.isNot && !resources.names.some((arn) => isOf(holder, arn)))
@@ -94,7 +98,7 @@ function checkDeny(statement: Statement, holder: Holder): void {
     );
 }
 
-/** AWS's Block Public Access. */
+/** Rejects a public policy, as AWS's Block Public Access does. */
 function checkAllow({ principals, conditions }: Statement): void {
   const isForAll = principals.isNot || principals.names.includes('*');
   const narrows = Object.entries(conditions).some(
@@ -107,7 +111,10 @@ function checkAllow({ principals, conditions }: Statement): void {
   if (isForAll && !narrows) throw publicPolicy();
 }
 
-/** Throws where it cannot be attached there. Gives it as it is kept, without its spaces. */
+/**
+ * Throws if the policy cannot be attached to the target. Returns the stored form, without
+ * whitespace.
+ */
 export function checkedPolicy(text: string, holder: Holder): string {
   for (const statement of statementsIn(text)) {
     checkNames(statement, holder);
@@ -117,7 +124,7 @@ export function checkedPolicy(text: string, holder: Holder): string {
   return JSON.stringify(JSON.parse(text));
 }
 
-/** The same document keeps its revision. */
+/** An unchanged document keeps its revision. */
 export function revised(before: Policy | undefined, document: string, nowMs: number): Policy {
   if (before?.document === document) return before;
   return { document, revision: String(Math.max(nowMs, Number(before?.revision ?? 0) + 1)) };
@@ -143,7 +150,8 @@ export async function findPolicy({ tables }: Context, holder: Holder): Promise<P
 type Change = (before: Policy | undefined) => Policy | undefined;
 
 function withStreamPolicy(table: Table, stream: Stream, change: Change): Table {
-  // Whoever ends that change writes the stream as it found it.
+  // The worker that completes the transition writes back the stream that it read, which would
+  // overwrite this policy.
   if (stream.status === 'ENABLING' || stream.status === 'DISABLING')
     throw inUse(
       `Attempt to change a resource which is still in use: Stream is being changed: ${table.name}`,
@@ -155,7 +163,7 @@ function withStreamPolicy(table: Table, stream: Stream, change: Change): Table {
   return { ...table, streams };
 }
 
-/** `change` may be called again, where somebody else was quicker. */
+/** `change` is called again after a concurrent update. */
 export async function changePolicy(
   { tables }: Context,
   { table: name, label }: Holder,

@@ -1,6 +1,10 @@
 /**
- * What a policy says of a request. What must hold: a `Deny` wins over everything; an `Allow` gives
- * something only to a key that it names, by conditions that can all be decided.
+ * Evaluates a policy for a request.
+ *
+ * Invariants:
+ * - A `Deny` overrides every `Allow`.
+ * - An `Allow` grants access only to a key that it names, and only if all its conditions are
+ *   supported.
  */
 import type { Caller } from '../context.ts';
 import { holdFor, keyIdIn, undecidedIn } from './conditions.ts';
@@ -9,16 +13,22 @@ import { fits } from './wildcards.ts';
 
 export interface Access {
   readonly caller: Caller;
-  /** Without `dynamodb:`. A write in a transaction has two names, its own and the operation's. */
+  /**
+   * Without the `dynamodb:` prefix. A write in a transaction has two actions: its own, and then the
+   * operation's.
+   */
   readonly actions: readonly string[];
-  /** The end of its ARN, such as `table/music/index/by-year`. */
+  /** The resource part of the ARN, such as `table/music/index/by-year`. */
   readonly resource: string;
 }
 
 export const isAccount = (principal: string): boolean =>
   /^(\d{12}|arn:aws[a-z-]*:iam::\d{12}:root)$/.test(principal);
 
-/** It may name any region and account. A `*` stands for several parts of an ARN, too. */
+/**
+ * Extracts the resource part of an ARN pattern, ignoring the region and account. A `*` can span
+ * several parts of an ARN.
+ */
 export function resourceIn(arn: string): string {
   const [, head = '', rest = ''] = /^((?:[^:/]*:){0,5})(.*)$/s.exec(arn)!;
   const isShort = head.split(':').length <= 5;
@@ -28,7 +38,10 @@ export function resourceIn(arn: string): string {
 export const isAction = (pattern: string, action: string): boolean =>
   fits(`dynamodb:${action}`.toLowerCase(), pattern.toLowerCase());
 
-/** What of a statement cannot be decided here; undefined: all can. */
+/**
+ * Returns the first condition or policy variable that the endpoint cannot evaluate, or undefined if
+ * there is none.
+ */
 export function undecided({ conditions, resources }: Statement): string | undefined {
   const values = Object.values(conditions).flatMap((byKey) => Object.values(byKey).flat());
   const variable = [...resources.names, ...values].find((text) => text.includes('${'));
@@ -39,7 +52,8 @@ const covers = ({ names, isNot }: Named, test: (name: string) => boolean): boole
   names.some(test) !== isNot;
 
 function isAbout({ isDeny, principals }: Statement, { keyId }: Caller): boolean {
-  // To allow an account leaves it to that account's own rights. To except one excepts none of its users.
+  // Allowing an account only defers to the rights of its keys, and excluding an account with
+  // `NotPrincipal` excludes none of its users.
   const countsAccounts = isDeny && !principals.isNot;
   return covers(
     principals,
@@ -50,7 +64,10 @@ function isAbout({ isDeny, principals }: Statement, { keyId }: Caller): boolean 
   );
 }
 
-/** The name of its operation can keep a part from being served, and never lets it through. */
+/**
+ * The name of the enclosing operation can cause a part of a request to be denied, but never to be
+ * allowed.
+ */
 function isOfAction({ isDeny, actions: named }: Statement, actions: readonly string[]): boolean {
   const counted = isDeny === named.isNot ? actions.slice(0, 1) : actions;
   return covers(named, (name) => counted.some((action) => isAction(name, action)));
@@ -61,12 +78,12 @@ function applies(statement: Statement, { caller, actions, resource }: Access): b
     isAbout(statement, caller) &&
     isOfAction(statement, actions) &&
     covers(statement.resources, (name) => fits(resource, resourceIn(name))) &&
-    // A `Deny` of that kind can only be from a later version.
+    // An unsupported `Deny` can only have been stored by a later version, so fail closed.
     (undecided(statement) === undefined ? holdFor(statement.conditions, caller) : statement.isDeny)
   );
 }
 
-/** Undefined: it says nothing, and the rights of the key decide. */
+/** Undefined means that no statement applies, so the key's rights decide. */
 export type Verdict = 'Allow' | 'Deny' | undefined;
 
 export function verdictOf(statements: readonly Statement[], access: Access): Verdict {

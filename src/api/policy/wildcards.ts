@@ -1,6 +1,6 @@
-/** Patterns of policies: `*` stands for any letters, `?` for one. */
+/** Wildcard patterns in policies: `*` matches any sequence of characters, and `?` matches one. */
 
-/** It goes back to the last star alone, where a regular expression could go back without end. */
+/** Backtracks only to the last `*`, whereas a regular expression could backtrack exponentially. */
 export function fits(text: string, pattern: string): boolean {
   let [at, star, tried] = [0, -1, 0];
   for (let i = 0; i < text.length;) {
