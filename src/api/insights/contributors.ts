@@ -1,6 +1,9 @@
 /**
- * The keys that an endpoint is asked for most, and throttles most, of the tables and indexes that have contributor
- * insights. What must hold: nothing is counted of any other; a count is of this minute and the one before.
+ * Contributor Insights: counts the keys that this endpoint accesses and throttles most often.
+ *
+ * Invariants:
+ * - Only tables and indexes with Contributor Insights enabled are counted.
+ * - A count covers the current minute and the previous one.
  */
 import { partitionKeysOf, sortKeysOf } from '../../item/indexes.ts';
 import { jsonOf } from '../../item/json.ts';
@@ -11,10 +14,15 @@ import type { Contributor } from './topKeys.ts';
 
 export const windowMs = 60_000;
 export const contributorsMax = 25;
-/** Of one attribute. Keys that begin alike for longer count as one. */
+/**
+ * Each key attribute is truncated to this length, so keys with a longer common prefix count as one.
+ */
 const shownLengthMax = 128;
 
-/** AWS's: by the partition key or the sort key too, of what is consumed or throttled. */
+/**
+ * AWS's rule names. `PK` counts by partition key, and `SK` by partition and sort key. `C` counts
+ * consumed capacity, and `T` throttled requests.
+ */
 export const rules = ['PKC', 'SKC', 'PKT', 'SKT'] as const;
 export type Rule = (typeof rules)[number];
 
@@ -34,11 +42,11 @@ export interface Ranking {
 export interface Touched {
   readonly table: Table;
   readonly index?: Index | undefined;
-  /** An item, or its key; of a query, the partition key alone. */
+  /** An item or its key. For a query, only the partition key. */
   readonly key?: Attributes | undefined;
 }
 
-/** Undefined: it has not got them all. */
+/** Returns undefined if `key` lacks one of the attributes. */
 function shown(key: Attributes, attributes: readonly KeyAttribute[]): string | undefined {
   if (!attributes.every(({ name }) => key.has(name))) return undefined;
   const texts = attributes.map(({ name, type }) => {
@@ -51,7 +59,7 @@ function shown(key: Attributes, attributes: readonly KeyAttribute[]): string | u
 }
 
 interface Counting extends Omit<Ranking, 'top'> {
-  /** By the numbers of minutes. */
+  /** By minute since the Unix epoch. */
   readonly minutes: Map<number, TopKeys>;
 }
 
@@ -63,7 +71,7 @@ export class Contributors {
     this.#nowMs = nowMs;
   }
 
-  /** As AWS weighs them, a unit of writes counts as three of reads. */
+  /** As in AWS, one write unit weighs as much as three read units. */
   consumed(touched: Touched, kind: 'read' | 'write', units: number): void {
     if (units > 0) this.#count(touched, 'C', kind === 'write' ? 3 * units : units);
   }
@@ -97,7 +105,7 @@ export class Contributors {
     return minutes.get(minute)!;
   }
 
-  /** Forgets what is older, too. */
+  /** Returns the current rankings, and discards counts older than the previous minute. */
   rankings(): readonly Ranking[] {
     const now = this.#minute();
     for (const [name, { minutes }] of this.#countings) {

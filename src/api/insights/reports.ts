@@ -1,7 +1,11 @@
 /**
- * What endpoints have counted of keys stands in the region, an item for each endpoint, for whoever has a key
- * of the region: keys of items are data, and so are on no page. What must hold: an endpoint that has counted
- * nothing writes nothing; what one that is gone has left is not told for long.
+ * Publishes and merges Contributor Insights reports. Each endpoint stores its counts as one item in
+ * the region, where reading them requires the region's own credentials. Item keys are user data, so
+ * they appear on no status page.
+ *
+ * Invariants:
+ * - An endpoint that has counted nothing writes nothing.
+ * - The report of a stopped endpoint is ignored after one minute.
  */
 import { severalText } from '../../item/change.ts';
 import { textBytes } from '../../item/size.ts';
@@ -14,15 +18,15 @@ import type { Ranking } from './contributors.ts';
 import { highest } from './topKeys.ts';
 
 const reportMs = 2_000;
-/** It has to fit into an item. */
+/** A report must fit in one item. */
 const reportBytesMax = 256 << 10;
 const reportsAtOnce = 100;
 
-/** No table has this id. */
+/** Uses a reserved ID that no table can have. */
 const prefix = partitionPrefix('insights'.padEnd(tableIdLength, '-'), '');
 
 interface Report {
-  /** Its own. */
+  /** The key of the item that stores this report. */
   readonly key: string;
   readonly atMs: number;
   readonly rankings: readonly Ranking[];
@@ -43,7 +47,10 @@ async function reportsIn(items: Items): Promise<readonly Report[]> {
 
 const isStale = ({ atMs }: Report, nowMs: number): boolean => Math.abs(nowMs - atMs) > windowMs;
 
-/** Where there are too many, each has fewer keys. */
+/**
+ * Shrinks the rankings to the size limit, first by listing fewer keys and then by dropping
+ * rankings.
+ */
 function fitted(rankings: readonly Ranking[]): readonly Ranking[] {
   for (let max = contributorsMax; max > 0; max = Math.floor(max / 2)) {
     const fewer = rankings.map((each) => ({ ...each, top: each.top.slice(0, max) }));
@@ -59,7 +66,7 @@ function fitted(rankings: readonly Ranking[]): readonly Ranking[] {
 export async function runInsightsReporting(context: Context, signal: AbortSignal): Promise<void> {
   const { items, contributors, clock, nowMs } = context;
   let key: string | undefined;
-  /** Or may be: a write that failed may have been done. */
+  /** Also true after a failed write, which may have been applied. */
   let isThere = false;
   const report = async (): Promise<void> => {
     const rankings = fitted(contributors.rankings());
@@ -78,7 +85,7 @@ export async function runInsightsReporting(context: Context, signal: AbortSignal
     await report().catch(context.failed);
 }
 
-/** Of all endpoints together, by table, index and rule. */
+/** Merges the reports of all endpoints, by table, index and rule. */
 export async function readRankings(items: Items, nowMs: number): Promise<readonly Ranking[]> {
   const reports = (await reportsIn(items)).filter((each) => !isStale(each, nowMs));
   const sums = new Map<string, Ranking>();

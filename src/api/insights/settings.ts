@@ -1,4 +1,7 @@
-/** Whose keys are counted: a table's, and each of its global secondary indexes', by itself. */
+/**
+ * Contributor Insights settings. A table and each of its global secondary indexes are configured
+ * separately.
+ */
 import { notThere } from '../errors.ts';
 import type { Json } from '../errors.ts';
 import { writtenIndexes } from '../indexes/indexing.ts';
@@ -7,7 +10,10 @@ import type { Index, Table } from '../table/table.ts';
 export const watchable = (table: Table): readonly Index[] =>
   writtenIndexes(table).filter(({ vector }) => vector === undefined);
 
-/** Undefined: the request names none, and means the table. */
+/**
+ * Returns undefined if no index is named, which means the table itself. Throws for an unknown
+ * index.
+ */
 export function indexNamed(table: Table, name: string | undefined): Index | undefined {
   const index = watchable(table).find((each) => each.name === name);
   if (name === undefined || index !== undefined) return index;

@@ -1,13 +1,19 @@
 /**
- * The keys that count most, in bounded memory: Space-Saving (Metwally, Agrawal and El Abbadi, 2005). What must
- * hold: a key that has more than its share of the places is kept; none is told with more than it has.
+ * Tracks the heaviest keys in bounded memory, with the Space-Saving algorithm (Metwally, Agrawal
+ * and El Abbadi, 2005).
+ *
+ * Invariants:
+ * - A key with more than 1/`placesMax` of the total has a counter.
+ * - A reported count never exceeds the true count.
  */
 const placesMax = 100;
 
 interface Counter {
   count: number;
-  /** So much of the count may be that of others, whose place it took. */
-  readonly doubt: number;
+  /**
+   * The part of `count` that was inherited from the evicted key, and so may belong to other keys.
+   */
+  readonly overestimate: number;
 }
 
 export class TopKeys {
@@ -19,8 +25,8 @@ export class TopKeys {
       counter.count += amount;
       return;
     }
-    const doubt = this.#counters.size < placesMax ? 0 : this.#dropLeast();
-    this.#counters.set(key, { count: doubt + amount, doubt });
+    const overestimate = this.#counters.size < placesMax ? 0 : this.#dropLeast();
+    this.#counters.set(key, { count: overestimate + amount, overestimate });
   }
 
   #dropLeast(): number {
@@ -31,15 +37,15 @@ export class TopKeys {
     return least;
   }
 
-  /** What each has for certain. */
+  /** Returns a guaranteed lower bound for each key. */
   counts(): readonly Contributor[] {
-    return [...this.#counters].map(([key, { count, doubt }]) => [key, count - doubt]);
+    return [...this.#counters].map(([key, { count, overestimate }]) => [key, count - overestimate]);
   }
 }
 
 export type Contributor = readonly [key: string, count: number];
 
-/** Those of one key are added up; the highest come first. */
+/** Sums the counts of each key, and returns the `max` highest in descending order. */
 export function highest(all: readonly Contributor[], max: number): readonly Contributor[] {
   const sums = new Map<string, number>();
   for (const [key, count] of all) sums.set(key, (sums.get(key) ?? 0) + count);

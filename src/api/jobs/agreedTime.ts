@@ -1,17 +1,20 @@
 /**
- * The time by which an endpoint deletes. What must hold: it is no later than the region's, since what a wrong clock
- * has deleted does not come back. Both functions throw where the region does not tell its time.
+ * The current time for decisions to delete data. Both functions throw if the region's time is
+ * unavailable.
+ *
+ * Invariant: this time is never later than the region's, because data that a fast clock deletes
+ * cannot be recovered.
  */
 import type { Context } from '../context.ts';
 
 export type WallClocks = Pick<Context, 'nowMs' | 'regionMs'>;
 
-/** The earlier of both. */
+/** Returns the earlier of the local time and the region's time. */
 export async function agreedMs({ nowMs, regionMs }: WallClocks): Promise<number> {
   return Math.min((await regionMs?.()) ?? Infinity, nowMs());
 }
 
-/** Nobody is asked about a time that is still to come here. */
+/** Queries the region's time only if `atMs` has passed on the local clock. */
 export async function hasPassed(clocks: WallClocks, atMs: number): Promise<boolean> {
   return clocks.nowMs() > atMs && (await agreedMs(clocks)) > atMs;
 }

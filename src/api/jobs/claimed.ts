@@ -1,6 +1,6 @@
 /**
- * Long work that one endpoint should do, and any may take over. What must hold: nothing depends on there being
- * only one; the claim only spares the others the work.
+ * Advisory claims on long-running work that one endpoint should do and any endpoint may take over.
+ * A claim only avoids duplicate work: correctness must not depend on mutual exclusion.
  */
 import { severalText } from '../../item/change.ts';
 import { ownId } from '../../services/metadata/placements.ts';
@@ -10,7 +10,10 @@ import type { Context } from '../context.ts';
 const renewMs = 2_000;
 const silentMs = 10_000;
 
-/** Does nothing where another one is at it. The claim of work that fails runs out, and so it is tried again. */
+/**
+ * Runs `work` unless another endpoint holds the claim. If `work` fails, the claim expires, so that
+ * the work is retried.
+ */
 export async function claimed(
   { items, clock, nowMs }: Context,
   name: string,

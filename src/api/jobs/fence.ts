@@ -23,14 +23,15 @@ async function raiseIn(items: Items, key: string, version: number, group: number
   }
 }
 
-/** What is gone has this one: no group takes anything for it any more. */
+/** The fence of a deleted table or index. It rejects every version. */
 export const gone = Infinity;
 
-/** `id`: of a table, or of an index that is gone. */
+/** Raises the fence in every group. `id` identifies a table or a deleted index. */
 export async function raiseFence(items: Items, id: string, version: number): Promise<void> {
   const key = fenceOf(inTable('', id));
   const raised = new Set<number>();
-  // A group that splits later hands on what it knows then; one that has split tells of the other.
+  // A group that splits after this passes the fence to its child. A group that has already split
+  // reports its child, which the next iteration fences.
   for (let left = items.groupsOf(id); left.length > 0;) {
     await Promise.all(left.map((group) => raiseIn(items, key, version, group)));
     for (const group of left) raised.add(group);
@@ -40,7 +41,10 @@ export async function raiseFence(items: Items, id: string, version: number): Pro
   }
 }
 
-/** Of the keys in one change, in characters: those of indexes may have thousands, and JSON six bytes for each. */
+/**
+ * Limits the total length of the keys in one change, in characters. An index key can have
+ * thousands, and JSON can need six bytes for each.
+ */
 const keysLengthMax = 1 << 18;
 
 function firstOf(keys: readonly string[]): readonly string[] {
@@ -48,13 +52,17 @@ function firstOf(keys: readonly string[]): readonly string[] {
   return keys.filter((key) => (length += key.length) <= keysLengthMax);
 }
 
-/** Of what is gone: it leaves whatever else follows from it, in few entries of each group's log. */
+/**
+ * Deletes a page of keys of a deleted table or index, using few log entries per group. It does not
+ * update indexes, streams or other derived data.
+ */
 export async function deletePage(items: Items, { group, keys }: ItemPage): Promise<void> {
   const [first] = keys;
   if (first === undefined) return;
   const isPlaced = items.isPlaced(tableOfKey(first));
   const groupOf = (key: string): number => (isPlaced ? items.groupOf(key) : group);
-  // Where a group has split meanwhile, it deletes nothing, and it is known now who has what.
+  // A group that has split in the meantime rejects the change. The client then knows the new
+  // owners, and the loop retries.
   for (let left = keys; left.length > 0;) {
     const own = firstOf(left.filter((key) => groupOf(key) === groupOf(left[0]!)));
     const also = [...own, ...own.map(guardOf)].map((key) => ({ key, value: null }));

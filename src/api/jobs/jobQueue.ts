@@ -1,9 +1,13 @@
 /**
- * Long jobs of an endpoint, a few at a time. What must hold: they begin in the order in which they were found due,
- * so that one that has failed comes after all that have waited meanwhile.
+ * Runs an endpoint's long jobs with limited concurrency.
+ *
+ * Invariant: jobs start in the order in which they were added, so a failed job is retried only
+ * after all jobs that were waiting.
  */
 
-/** Each may have a copy of one group in a temporary folder, an incremental export two. */
+/**
+ * Each job may hold a copy of one group in a temporary directory, or two for an incremental export.
+ */
 const runningMax = 4;
 
 export class JobQueue {
@@ -14,7 +18,10 @@ export class JobQueue {
     return this.#running.has(name) || this.#waiting.has(name);
   }
 
-  /** Does nothing where it is there already. `work` never rejects, and may find that it has been done meanwhile. */
+  /**
+   * Ignores a job that is already queued or running. `work` must not reject, and must tolerate that
+   * the job was completed while it waited.
+   */
   add(name: string, work: () => Promise<void>): void {
     if (this.has(name)) return;
     this.#waiting.set(name, work);

@@ -1,22 +1,30 @@
 /**
- * What an endpoint does for each table again and again, beside requests. What must hold: every table
- * gets its turn, however many others have groups that are away, or work that never ends.
+ * Runs a background task periodically for every table.
+ *
+ * Invariant: every table is eventually visited, however many other tables have unavailable groups
+ * or tasks that never finish.
  */
 import { sleep } from '../../world/sleep.ts';
 import type { Context } from '../context.ts';
 import type { Table } from '../table/table.ts';
 
 interface Rounds {
-  /** Between two of them. */
+  /** The pause between two rounds. */
   readonly pauseMs: number;
   readonly signal: AbortSignal;
 }
 
 const tablesAtOnce = 4;
-/** Work that has kept another table waiting for so long goes on without a place. */
+/**
+ * After a table has waited this long for a slot, the running tasks give up their slots but
+ * continue.
+ */
 const waitMsMax = 1_000;
 
-/** Until the signal ends it. A table at which the work of an earlier round is still going on is left out. */
+/**
+ * Runs rounds until the signal is aborted. Skips a table whose task from an earlier round is still
+ * running.
+ */
 export async function forEachTable(
   context: Context,
   { pauseMs, signal }: Rounds,

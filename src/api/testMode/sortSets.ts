@@ -1,4 +1,7 @@
-/** The order of a set is unspecified, but DynamoDB Local sorts it, and suites compare sets as arrays. */
+/**
+ * Sorts sets in responses. Their order is unspecified, but DynamoDB Local sorts them, and test
+ * suites compare them as arrays.
+ */
 import { compareNumbers } from '../../item/number.ts';
 
 type Compare = (a: string, b: string) => number;
@@ -19,7 +22,8 @@ export function sortSets(json: unknown): void {
   if (typeof json !== 'object' || json === null) return;
   for (const [name, value] of Object.entries(json)) {
     const order = orders.get(name);
-    // An attribute with such a name holds an object, and table names are longer.
+    // Only a set can match: an attribute named `SS` holds an object, and table names have at least
+    // three characters.
     if (order !== undefined && Array.isArray(value))
       Object.assign(json, { [name]: (value as string[]).toSorted(order) });
     else sortSets(value);

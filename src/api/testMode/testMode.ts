@@ -23,7 +23,10 @@ interface Request {
   readonly writesItems: boolean;
 }
 
-/** The work of a request is finite, and fails by itself once the region is closed. */
+/**
+ * A request's background work needs no cancellation: it is finite, and fails once the region is
+ * closed.
+ */
 const neverAborted = new AbortController().signal;
 
 /** The existing tables that a request names. Throws `ApiError` if it is malformed. */

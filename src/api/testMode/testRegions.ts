@@ -5,7 +5,7 @@ import type { Json } from '../errors.ts';
 import type { TableService } from '../tableService.ts';
 import type { TestMode } from './testMode.ts';
 
-/** More than AWS has. Each costs memory and timers. */
+/** More regions than AWS has. The limit exists because each region costs memory and timers. */
 const regionsMax = 64;
 
 type StartRegion = (host: string) => Promise<Pick<TableService, 'answer'>>;
