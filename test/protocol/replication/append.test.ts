@@ -1,4 +1,4 @@
-/** The actions of src/protocol/replication/append.ts: where each is enabled, where not, what it does. */
+/** Tests when each action of src/protocol/replication/append.ts is enabled, and what it does. */
 import { startElection } from '../../../src/protocol/replication/election.ts';
 import { describe, expect, it } from 'vitest';
 import {
@@ -16,19 +16,19 @@ import { b1, b2, write, applied, known, member, leader, done, sent } from './rep
 
 describe('Accept', () => {
   const message = { type: 'accept', ballot: b1, slot: 2, command: write('b') } as const;
-  it('appends the next slot, and answers when it is durable', () => {
+  it('appends the next slot, and acknowledges it once it is durable', () => {
     const step = done(accept(member('r2', b1, [noop]), { message }));
     expect(step.state.log.length).toBe(2);
     expect(sent(step)).toEqual([]);
     expect(sent(done(persisted(step.state, { writes: 1 })))).toMatchObject([{ length: 2 }]);
   });
-  it('is refused out of order, below the promise, and before joining', () => {
+  it('is disabled out of order, below the promised ballot, and before joining', () => {
     expect(accept(member('r2', b1), { message })).toBeUndefined();
     expect(accept({ ...member('r2', b1, [noop]), promised: b2 }, { message })).toBeUndefined();
     const absent = { ...member('r2', b1, [noop]), logBallot: noBallot };
     expect(accept(absent, { message })).toBeUndefined();
   });
-  it('answers again for a slot that it holds', () => {
+  it('acknowledges again a slot that it already holds', () => {
     const state = member('r2', b1, [noop, write('b')]);
     expect(sent(done(accept(state, { message })))).toMatchObject([{ length: 2 }]);
   });
@@ -36,7 +36,7 @@ describe('Accept', () => {
 
 describe('ReceiveAccepted', () => {
   const message = { type: 'accepted', ballot: b1, from: 'r2', length: 1 } as const;
-  it('learns how far a member holds the log, and only more', () => {
+  it('records the log length of a member, but only if it has grown', () => {
     const step = done(receiveAccepted(leader([noop]), { message }));
     expect(step.state.acked).toEqual({ r2: 1 });
     expect(receiveAccepted(step.state, { message })).toBeUndefined();
@@ -46,12 +46,12 @@ describe('ReceiveAccepted', () => {
 
 describe('Commit', () => {
   const acked = { r2: 1 };
-  it('shows what a quorum holds, and applies it', () => {
+  it('commits and applies a slot that a quorum holds', () => {
     const step = done(commit(leader([write('a')], { acked }), { nowMs: 0 }));
     expect(step.state.commit).toBe(1);
     expect(step.outputs[0]).toEqual({ kind: 'apply', first: 1, commands: [write('a')] });
   });
-  it('is refused while older leases run, below the barrier, and for an undurable slot', () => {
+  it('is disabled while older leases are valid, below the barrier, and for a slot without a quorum', () => {
     const waits = [{ ballot: b2, untilMs: 5 }];
     const state = leader([write('a')], { acked, waits });
     expect(commit(state, { nowMs: 4 })).toBeUndefined();
@@ -59,7 +59,7 @@ describe('Commit', () => {
     expect(commit(leader([write('a')], { acked, barrier: 2 }), { nowMs: 0 })).toBeUndefined();
     expect(commit(leader([write('a')]), { nowMs: 0 })).toBeUndefined();
   });
-  it('counts its own write only once it is durable', () => {
+  it('counts the leader’s own write only once it is durable', () => {
     const step = done(put(leader(), { call: 'a', key: 'k', value: 'a', applied, known }));
     const counted = { ...step.state, acked };
     expect(commit(counted, { nowMs: 0 })).toBeUndefined();
@@ -70,7 +70,7 @@ describe('Commit', () => {
 
 describe('LearnCommit', () => {
   const message = { type: 'commit', ballot: b1, slot: 1 } as const;
-  it('applies what is chosen, once, and only what it holds of that ballot', () => {
+  it('applies a chosen slot once, and only if it holds that slot from the same ballot', () => {
     const step = done(learnCommit(member('r2', b1, [write('a')]), { message }));
     expect(step.outputs).toEqual([{ kind: 'apply', first: 1, commands: [write('a')] }]);
     expect(learnCommit(step.state, { message })).toBeUndefined();
@@ -80,7 +80,7 @@ describe('LearnCommit', () => {
 });
 
 describe('Resend', () => {
-  it('asks the absent, brings the joined up to date, and repeats the commit', () => {
+  it('sends prepare to members that have not joined, missing slots to the others, and commit to all', () => {
     const state = leader([noop, write('a')], { acked: { r2: 1 }, commit: 1 });
     expect(done(resend(state)).outputs).toEqual([
       { kind: 'send', to: ['r3'], message: { type: 'prepare', ballot: b1, commit: 1 } },
@@ -92,7 +92,7 @@ describe('Resend', () => {
       { kind: 'send', to: ['r2', 'r3'], message: { type: 'commit', ballot: b1, slot: 1 } },
     ]);
   });
-  it('is refused to a follower, and before the own promise is durable', () => {
+  it('is disabled for a follower, and for a candidate whose own promise is not yet durable', () => {
     expect(resend(member('r1', b1))).toBeUndefined();
     const asking = done(startElection(member('r2', b1), { ballot: b2 })).state;
     expect(resend(asking)).toBeUndefined();
@@ -100,7 +100,7 @@ describe('Resend', () => {
 });
 
 describe('Persisted', () => {
-  it('lets out what waited for the oldest writes, in order', () => {
+  it('completes the oldest unsynced writes first, and only writes that exist', () => {
     const first = done(put(leader(), { call: 'a', key: 'k', value: 'a', applied, known })).state;
     const both = done(put(first, { call: 'b', key: 'k', value: 'b', applied, known })).state;
     const one = done(persisted(both, { writes: 1 })).state;

@@ -1,4 +1,4 @@
-/** The actions of src/protocol/replication/calls.ts: where each is enabled, where not, what it does. */
+/** Tests when each action of src/protocol/replication/calls.ts is enabled, and what it does. */
 import { describe, expect, it } from 'vitest';
 import {
   eventualRead,
@@ -12,7 +12,7 @@ import { b1, b2, write, applied, known, member, leader, done } from './replicas.
 
 describe('Put', () => {
   const call = { call: 'b', key: 'k', value: 'b', applied, known };
-  it('evaluates the condition on pending writes', () => {
+  it('evaluates the condition against pending writes', () => {
     const state = leader([write('a')]);
     const held = done(put(state, { ...call, condition: { expected: 'a' } }));
     expect(held.state.log.length).toBe(2);
@@ -20,17 +20,17 @@ describe('Put', () => {
     expect(failed.state.log.length).toBe(1);
     expect(failed.state.waiting).toEqual([{ call: 'b', slot: 1, ok: false, value: 'a' }]);
   });
-  it('evaluates it on the applied store where nothing is pending', () => {
+  it('evaluates the condition against the applied store if no write is pending', () => {
     const state = leader([noop], { commit: 1 });
     const condition = { expected: 'old' };
     const step = done(put(state, { ...call, condition, applied: () => 'old' }));
     expect(step.state.log.length).toBe(2);
   });
-  it('is refused to a follower and to a deposed leader', () => {
+  it('is disabled for a follower and for a deposed leader', () => {
     expect(put(member('r1', b1), call)).toBeUndefined();
     expect(put(leader([], { promised: b2 }), call)).toBeUndefined();
   });
-  it('writes nothing twice, nor what may stand where its call is forgotten', () => {
+  it('is disabled for a duplicate, and for a retry whose deduplication entry may have been evicted', () => {
     const state = leader([write('b'), write('c')]);
     expect(put(state, { ...call, known: { ...known, slotOf: () => 1 } })).toBeUndefined();
     const forgetful = { ...known, forgotten: 1 };
@@ -41,7 +41,7 @@ describe('Put', () => {
 
 describe('Recognize', () => {
   const found = { call: 'a', known: { slotOf: () => 1, forgotten: 0 } };
-  it('answers a write that stands in the log once it is chosen, before those after it', () => {
+  it('replies to a retry of a logged write once it is chosen, before later writes', () => {
     const later = { call: 'b', slot: 2, ok: true, value: null };
     const state = leader([write('a'), write('b')], { waiting: [later] });
     const { state: after } = done(recognize(state, found));
@@ -50,7 +50,7 @@ describe('Recognize', () => {
     const chosen = { ...after, commit: 1 };
     expect(done(reply(chosen, { call: 'a', nowMs: 0 })).outputs).toMatchObject([{ status: 'ok' }]);
   });
-  it('is refused to a deposed leader, and of a call that is not known', () => {
+  it('is disabled for a deposed leader, and for an unknown call', () => {
     expect(recognize(leader([write('a')], { promised: b2 }), found)).toBeUndefined();
     expect(recognize(leader([write('a')]), { call: 'b', known })).toBeUndefined();
   });
@@ -61,7 +61,7 @@ describe('Reply', () => {
     { call: 'a', slot: 1, ok: true, value: null },
     { call: 'b', slot: 2, ok: false, value: 'a' },
   ];
-  it('answers in slot order, once chosen', () => {
+  it('replies in slot order, once the slot is chosen', () => {
     const state = leader([write('a'), noop], { waiting, commit: 2 });
     expect(reply(state, { call: 'b', nowMs: 0 })).toBeUndefined();
     const first = done(reply(state, { call: 'a', nowMs: 0 }));
@@ -71,7 +71,7 @@ describe('Reply', () => {
     const early = leader([write('a')], { waiting });
     expect(reply(early, { call: 'a', nowMs: 0 })).toBeUndefined();
   });
-  it('answers a failed condition under the lease only', () => {
+  it('reports a failed condition only while the leader holds its lease', () => {
     const state = leader([write('a'), noop], { waiting: waiting.slice(1), commit: 2 });
     expect(reply(state, { call: 'b', nowMs: 2_000 })).toBeUndefined();
   });
@@ -83,7 +83,7 @@ describe('StrongRead', () => {
     const step = done(strongRead(leader(), { ...call, nowMs: 0 }));
     expect(step.outputs).toEqual([{ kind: 'reply', call: 'r', status: 'ok', value: 'a' }]);
   });
-  it('is refused without the lease, before the barrier, while waiting, and to a follower', () => {
+  it('is disabled without a lease, before the barrier, while older leases last, and for a follower', () => {
     expect(strongRead(leader(), { ...call, nowMs: 2_000 })).toBeUndefined();
     expect(strongRead(leader([], { barrier: 1 }), { ...call, nowMs: 0 })).toBeUndefined();
     const waits = [{ ballot: b2, untilMs: 1 }];
@@ -93,7 +93,7 @@ describe('StrongRead', () => {
 });
 
 describe('EventualRead', () => {
-  it('is answered by any storage replica, and by no log replica', () => {
+  it('is answered by any storage replica, but not by a log replica', () => {
     const call = { call: 'r', key: 'k', applied: () => 'a' };
     expect(done(eventualRead(member('r2', b1), call)).outputs).toHaveLength(1);
     expect(eventualRead(member('r3', b1), call)).toBeUndefined();

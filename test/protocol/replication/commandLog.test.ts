@@ -1,4 +1,4 @@
-/** The log of commands against a plain list, with its first slots dropped and not. */
+/** Compares `CommandLog` with a plain array, with and without a truncated prefix. */
 import { fc, it } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
 import { CommandLog } from '../../../src/protocol/replication/commandLog.ts';
@@ -13,7 +13,7 @@ const step = fc.oneof(
 );
 
 describe('CommandLog', () => {
-  it.prop([fc.array(step, { maxLength: 60 })])('holds what a list would hold', (steps) => {
+  it.prop([fc.array(step, { maxLength: 60 })])('holds the same commands as an array', (steps) => {
     let log = CommandLog.empty;
     let all: Command[] = [];
     const past: { log: CommandLog; all: readonly Command[] }[] = [];
@@ -24,7 +24,7 @@ describe('CommandLog', () => {
         log = log.append(write(`${i}`));
       } else if (one.kind === 'replace') {
         const at = Math.min(one.at, all.length);
-        // What is chosen and dropped is sent again as it is.
+        // Truncated slots are chosen, so a leader resends them unchanged.
         const same = all.slice(at, Math.max(at, log.base));
         const entries = [
           ...same,
@@ -38,7 +38,7 @@ describe('CommandLog', () => {
         log = log.truncate(at);
         expect(log.base).toBe(base);
       } else {
-        // An older log that shares its storage goes on by itself.
+        // Continue from an older version of the log, which shares storage with the newer ones.
         ({ log } = past[one.at % past.length]!);
         all = [...past[one.at % past.length]!.all];
       }
@@ -51,7 +51,7 @@ describe('CommandLog', () => {
     }
   });
 
-  it('refuses to tell what was dropped', () => {
+  it('throws on access to a truncated slot', () => {
     const log = CommandLog.of([write('a'), write('b'), write('c')]).truncate(2);
     expect(() => log.at(2)).toThrow(RangeError);
     expect(() => log.slice(2)).toThrow('slot 2 was dropped');

@@ -1,4 +1,4 @@
-/** The actions of src/protocol/replication/election.ts: where each is enabled, where not, what it does. */
+/** Tests when each action of src/protocol/replication/election.ts is enabled, and what it does. */
 import { persisted } from '../../../src/protocol/replication/append.ts';
 import { describe, expect, it } from 'vitest';
 import { noBallot } from '../../../src/protocol/replication/ballot.ts';
@@ -25,7 +25,7 @@ import {
 } from './replicas.ts';
 
 describe('StartElection', () => {
-  it('promises the own ballot first, and asks when that is durable', () => {
+  it('promises its own ballot first, and sends prepare once that is durable', () => {
     const step = done(startElection(member('r2', b1), { ballot: b2 }));
     expect(step.state.promised).toEqual(b2);
     expect(sent(step)).toEqual([]);
@@ -33,13 +33,13 @@ describe('StartElection', () => {
       { type: 'prepare', ballot: b2, commit: 0 },
     ]);
   });
-  it('is refused under another’s ballot, one not above the promise, and to a log replica', () => {
+  it('is disabled for another replica’s ballot, one not above the promise, and a log replica', () => {
     expect(startElection(member('r2', b1), { ballot: b1 })).toBeUndefined();
     expect(startElection(member('r2', b2), { ballot: b2 })).toBeUndefined();
     const b3 = { epoch: 0, round: 3, replica: 'r3' };
     expect(startElection(member('r3', b1), { ballot: b3 })).toBeUndefined();
   });
-  it('tells the clients of a leader that steps down for it', () => {
+  it('replies "unknown" to waiting clients when a leader steps down to campaign', () => {
     const waiting = [{ call: 'c', slot: 1, ok: true, value: null }];
     const b3 = { epoch: 0, round: 3, replica: 'r1' };
     const step = done(startElection(leader([], { waiting }), { ballot: b3 }));
@@ -54,7 +54,7 @@ describe('StartElection', () => {
 
 describe('Promise', () => {
   const message = { type: 'prepare', ballot: b2, commit: 0 } as const;
-  it('tells the unchosen suffix and the leases of other ballots, once durable', () => {
+  it('reports the unchosen suffix and the leases of other ballots, once durable', () => {
     const grants = [{ ballot: b1, untilMs: 900 }];
     const state = { ...member('r3', b1, [write('a')]), grants };
     const step = done(promise(state, { message, nowMs: 400 }));
@@ -63,15 +63,15 @@ describe('Promise', () => {
       vote({ entries: [write('a')], grants: [{ ballot: b1, leftMs: 500 }] }),
     ]);
   });
-  // What the promiser alone knows to be chosen may stand otherwise in the candidate's log, which
-  // would keep its own: two commands chosen in one slot, in 20 steps of TLC.
-  it('leaves out only what both know to be chosen', () => {
+  // If only the promiser knows that a slot is chosen, the candidate may hold a different command
+  // there and would keep it. TLC finds two commands chosen for that slot in 20 steps.
+  it('omits only the slots that both replicas know to be chosen', () => {
     const state = { ...member('r3', b1, [write('a'), write('b')]), commit: 2 };
     const step = done(promise(state, { message: { ...message, commit: 1 }, nowMs: 0 }));
     const [answer] = sent(done(persisted(step.state, { writes: 1 })));
     expect(answer).toMatchObject({ start: 1, entries: [write('b')] });
   });
-  it('answers again until the member has joined, and not below the promise', () => {
+  it('repeats its promise until the member has joined, and ignores lower ballots', () => {
     const again = { ...member('r3', b1), promised: b2 };
     expect(sent(done(promise(again, { message, nowMs: 0 })))).toHaveLength(1);
     expect(promise(member('r3', b2), { message, nowMs: 0 })).toBeUndefined();
@@ -82,7 +82,7 @@ describe('Promise', () => {
 });
 
 describe('ReceivePromise', () => {
-  it('takes over the best log whole and adds the barrier', () => {
+  it('adopts the whole of the best log and appends the barrier', () => {
     const own = candidate({
       log: CommandLog.of([write('mine'), write('too')]),
       logBallot: noBallot,
@@ -95,7 +95,7 @@ describe('ReceivePromise', () => {
     expect(step.state.barrier).toBe(2);
     expect(sent(step)).toMatchObject([{ type: 'join', to: 'r3' }]);
   });
-  it('waits out every lease given to another ballot, but not one given up', () => {
+  it('waits for every lease granted to another ballot to expire, unless it was relinquished', () => {
     const grants = [{ ballot: b1, leftMs: 700 }];
     const message = vote({ grants });
     const waits = done(receivePromise(candidate(), { message, nowMs: 10 })).state.waits;
@@ -103,7 +103,7 @@ describe('ReceivePromise', () => {
     const told = candidate({ relinquished: b1 });
     expect(done(receivePromise(told, { message, nowMs: 10 })).state.waits).toEqual([]);
   });
-  it('counts each member once, and is refused to a follower and for another ballot', () => {
+  it('counts each member once, and is disabled for a follower and for another ballot', () => {
     const five = { ...group('r2'), members: [...members, 'r4', 'r5'] };
     const one = done(receivePromise(candidate({ group: five }), { message: vote(), nowMs: 0 }));
     expect(one.state.phase).toBe('candidate');
@@ -115,7 +115,7 @@ describe('ReceivePromise', () => {
     const old = vote({ ballot: b1 });
     expect(receivePromise(candidate(), { message: old, nowMs: 0 })).toBeUndefined();
   });
-  it('lets one more member join a leader, until it has', () => {
+  it('makes a leader send join to a late member, until that member has joined', () => {
     const state = leader([noop]);
     const late = vote({ ballot: b1, logBallot: noBallot });
     expect(sent(done(receivePromise(state, { message: late, nowMs: 0 })))).toHaveLength(1);
@@ -140,12 +140,12 @@ describe('Join', () => {
       { type: 'accepted', ballot: b2, from: 'r3', length: 2 },
     ]);
   });
-  it('is refused over slots not known to be chosen, without the promise, and to others', () => {
+  it('is disabled after slots not known to be chosen, without the promise, and for other members', () => {
     expect(join(promisedOnly(0), { message })).toBeUndefined();
     expect(join({ ...promisedOnly(1), promised: b1 }, { message })).toBeUndefined();
     expect(join(promisedOnly(1), { message: { ...message, to: 'r1' } })).toBeUndefined();
   });
-  it('answers again once joined', () => {
+  it('acknowledges again if it has already joined', () => {
     const joined = member('r3', b2, [write('a'), noop]);
     expect(sent(done(join(joined, { message })))).toMatchObject([{ length: 2 }]);
   });

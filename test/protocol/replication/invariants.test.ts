@@ -1,7 +1,7 @@
 /**
- * The protocol code beyond the models' bounds: random schedules of groups of up
- * to 5 replicas and over 50 slots, with loss, duplication, reordering, crashes,
- * slow clocks and overlapping fsyncs; every invariant after every step.
+ * Tests the protocol code beyond the bounds of the models. Random schedules run groups of up to 5
+ * replicas for more than 50 slots, with message loss, duplication and reordering, crashes, slow
+ * clocks and overlapping fsyncs. Every invariant is checked after every step.
  */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
@@ -70,7 +70,7 @@ describe('random schedules', () => {
 });
 
 describe('the invariants', () => {
-  it('catch a leader that counts a slot nobody holds', () => {
+  it('catch a leader that counts a slot which no follower holds', () => {
     const overcounting = (world: World, args: Readonly<Record<string, unknown>>) => {
       const r = args['r'] as string;
       const state = world.replicas[r];

@@ -1,4 +1,4 @@
-/** The actions of src/protocol/replication/lease.ts: where each is enabled, where not, what it does. */
+/** Tests when each action of src/protocol/replication/lease.ts is enabled, and what it does. */
 import { describe, expect, it } from 'vitest';
 import { noBallot } from '../../../src/protocol/replication/ballot.ts';
 import {
@@ -12,7 +12,7 @@ import { serving } from '../../../src/protocol/replication/operators.ts';
 import { b1, b2, member, leader, done, sent, candidate } from './replicas.ts';
 
 describe('Renew', () => {
-  it('counts from sending, grants to itself, and asks once an instant', () => {
+  it('times the lease from sending, grants it to itself, and renews at most once per instant', () => {
     const step = done(renew(leader([], { held: {} }), { nowMs: 50 }));
     expect(step.state.held).toEqual({ r1: 2_050 });
     expect(step.state.grants).toEqual([{ ballot: b1, untilMs: 2_150 }]);
@@ -24,14 +24,14 @@ describe('Renew', () => {
 
 describe('Grant', () => {
   const message = { type: 'renew', ballot: b1, sentAtMs: 50 } as const;
-  it('counts from receiving, drift included, and keeps other ballots’ grants', () => {
+  it('times the grant from receipt, adds the drift, and keeps the grants of other ballots', () => {
     const other = { ballot: b2, untilMs: 90 };
     const state = { ...member('r2', b1), grants: [other, { ballot: noBallot, untilMs: 60 }] };
     const step = done(grant(state, { message, nowMs: 70 }));
     expect(step.state.grants).toEqual([other, { ballot: b1, untilMs: 2_170 }]);
     expect(sent(step)).toEqual([{ type: 'grant', ballot: b1, from: 'r2', sentAtMs: 50 }]);
   });
-  it('goes to the promised ballot only', () => {
+  it('grants a lease only to the promised ballot of another replica', () => {
     expect(grant(member('r2', b2), { message, nowMs: 0 })).toBeUndefined();
     expect(grant(member('r1', b1), { message, nowMs: 0 })).toBeUndefined();
   });
@@ -39,7 +39,7 @@ describe('Grant', () => {
 
 describe('ReceiveGrant', () => {
   const message = { type: 'grant', ballot: b1, from: 'r3', sentAtMs: 50 } as const;
-  it('holds for a lease since the asking, and only longer than before', () => {
+  it('times the lease from when it was requested, and only ever extends it', () => {
     const step = done(receiveGrant(leader(), { message, nowMs: 500 }));
     expect(step.state.held['r3']).toBe(2_050);
     expect(receiveGrant(step.state, { message, nowMs: 500 })).toBeUndefined();
@@ -49,7 +49,7 @@ describe('ReceiveGrant', () => {
 });
 
 describe('Relinquish', () => {
-  it('stops serving for good and says so', () => {
+  it('stops serving permanently and notifies the other members', () => {
     const step = done(relinquish(leader()));
     expect(step.state.phase).toBe('follower');
     expect(serving(step.state, 0)).toBe(false);
@@ -60,7 +60,7 @@ describe('Relinquish', () => {
 
 describe('ReceiveRelinquish', () => {
   const message = { type: 'relinquish', ballot: b1 } as const;
-  it('ends the wait for that ballot alone', () => {
+  it('stops waiting for the lease of that ballot only', () => {
     const restarted = { ballot: noBallot, untilMs: 9 };
     const waits = [{ ballot: b1, untilMs: 9 }, restarted];
     const step = done(receiveRelinquish(candidate({ waits }), { message }));

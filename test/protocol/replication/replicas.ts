@@ -1,4 +1,4 @@
-/** Replicas in given states, for the tests of each action. */
+/** Builds replica states and messages for the tests of the replication actions. */
 import type { Ballot } from '../../../src/protocol/replication/ballot.ts';
 import type { Command } from '../../../src/protocol/replication/commandLog.ts';
 import { CommandLog } from '../../../src/protocol/replication/commandLog.ts';
@@ -22,14 +22,14 @@ export const b1: Ballot = { epoch: 0, round: 1, replica: 'r1' };
 export const b2: Ballot = { epoch: 0, round: 2, replica: 'r2' };
 export const write = (call: string): Command => ({ kind: 'write', call, key: 'k', value: call });
 export const applied = () => null;
-/** No call stands in the log, as far as is known. */
+/** An empty deduplication table: no call is known to be in the log. */
 export const known = { slotOf: () => undefined, forgotten: 0 };
 
 export function member(id: string, ballot: Ballot, commands: readonly Command[] = []): State {
   return { ...init(group(id)), promised: ballot, logBallot: ballot, log: CommandLog.of(commands) };
 }
 
-/** r1 leads ballot 1 with the lease in hand at time 0. */
+/** Returns r1 as the leader of ballot 1, with a lease that is valid at time 0. */
 export function leader(commands: readonly Command[] = [], changed: Partial<State> = {}): State {
   return {
     ...member('r1', b1, commands),

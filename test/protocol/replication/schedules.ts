@@ -1,7 +1,7 @@
 /**
- * Random schedules of a replication group far beyond the models' bounds: any
- * number of replicas, calls, elections and crashes. The network loses (never
- * delivers), repeats and reorders messages, since it is a set.
+ * Runs random schedules of a replication group far beyond the bounds of the models, with any number
+ * of replicas, calls, elections and crashes. The network is a set of messages, so it can lose,
+ * duplicate and reorder them.
  */
 import { binding } from '../../conformance/replication.ts';
 import { init } from '../../conformance/replication/actions.ts';
@@ -25,7 +25,7 @@ export interface Bounds {
   readonly steadyLeader: boolean;
 }
 
-/** A small generator of its own, so that a seed replays exactly. */
+/** A small seeded generator (Mulberry32), so that a seed replays exactly. */
 export function randomOf(seed: number): (below: number) => number {
   let state = seed | 0;
   return (below) => {
@@ -79,7 +79,7 @@ export function modelOfBounds(bounds: Bounds): Model {
   };
 }
 
-/** How often each action is tried, against the others. */
+/** The relative frequency with which each action is attempted. */
 const weights: Readonly<Record<string, number>> = {
   StartElection: 0.3,
   Promise: 6,
@@ -123,10 +123,13 @@ const tryAtMost = 12;
 
 type Act = (world: World, args: Readonly<Record<string, TlaValue>>, choice: unknown) => unknown;
 
-/** Actions that stand in for the binding's, to plant a bug. */
+/** Actions that replace those of the binding, in order to inject a bug. */
 export type Planted = Readonly<Record<string, Act>>;
 
-/** Tries one action with drawn arguments until it is enabled; undefined where it never is. */
+/**
+ * Tries an action with random arguments until it is enabled. Returns undefined if no try enables
+ * it.
+ */
 function attempt(
   world: World,
   action: string,
@@ -156,11 +159,11 @@ function attempt(
 export interface Outcome {
   readonly world: World;
   readonly steps: readonly string[];
-  /** The invariant that broke, and after how many steps. */
+  /** The name of the violated invariant. The last entry of `steps` violated it. */
   readonly broken?: string;
 }
 
-/** Runs one schedule of so many tries, checking every invariant after each step. */
+/** Runs one schedule of `tries` attempted actions, and checks every invariant after each step. */
 export function runSchedule(
   bounds: Bounds,
   seed: number,
