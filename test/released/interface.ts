@@ -19,9 +19,9 @@ export interface Interface {
   /** By command: `flag`, and where they apply `flag value`, `flag repeats` and `flag=choice`. */
   readonly bisim: Lists;
   readonly triad: Lists;
-  /** By command: `path: types`, with `?` after a path that may be missing. */
+  /** By command: `path: types`, with `?` after an optional path. */
   readonly reports: Lists;
-  /** The same for the files that users write. */
+  /** The fields of the files that users write, in the same form as `reports`. */
   readonly configs: Lists;
 }
 

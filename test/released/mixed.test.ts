@@ -1,13 +1,11 @@
 /**
- * Two versions in one region, in all ways to give them to three nodes: each step starts one node again in the
- * other version, up or down, on the same data, while clients go on. With BISIM_LONG=1: every pair of versions
- * through every step, and a whole region in the order of the manual.
+ * Runs two versions in one region. Each step restarts one of three nodes in the other version, on
+ * the same data and under client load, until the nodes have gone through all eight combinations.
+ * Clients must see no errors and a linearizable history.
  *
- * Three nodes go through all eight combinations of two versions, with no client errors and a
- * linearizable history. The long tier covers ten pairs of builds, needs Git history, and upgrades
- * and rolls back under game day traffic.
- *
- * The long tier (BISIM_LONG=1) takes 23 minutes.
+ * The long tier (BISIM_LONG=1) needs Git history and takes 23 minutes. It takes ten pairs of builds
+ * through every possible step. It also upgrades a whole region in the order that the manual gives,
+ * and rolls it back, under game day traffic.
  */
 import { execa } from 'execa';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -45,7 +43,7 @@ function temporaryFolder(): string {
   return folder;
 }
 
-it('has a walk with every step that one node can take', () => {
+it('has a restart sequence that covers every single-node step', () => {
   const later = new Set<string>();
   const steps = eachStep.map((node) => {
     if (!later.delete(node)) later.add(node);
@@ -55,7 +53,7 @@ it('has a walk with every step that one node can take', () => {
 });
 
 it.for(isLong ? everyPair : [[released, today] as const])(
-  '%s and %s serve keys together: no error, and nothing lost',
+  '%s and %s serve keys together without errors or lost writes',
   { timeout },
   async ([earlier, later], { skip }) => {
     skip(![earlier, later].every(isAvailable), 'needs the Git history');
@@ -76,7 +74,8 @@ it.for(isLong ? everyPair : [[released, today] as const])(
     try {
       const written = ['first'];
       await client.put('first', 'first');
-      // Each on its own keys: a `putIf` that another write overtakes as its leader goes cannot tell its outcome.
+      // Each client uses its own keys. Otherwise a `putIf` that another write overtakes during a
+      // failover would have an unknown outcome.
       const loads = ['a', 'b', 'c'].map((name) =>
         startWorkload({ client, name, clients: 1, restMs: 20 }),
       );
@@ -108,7 +107,7 @@ it.for(isLong ? everyPair : [[released, today] as const])(
   },
 );
 
-/** Today's way to start a region gives its endpoint a flag that earlier ones refuse. */
+/** The current launcher passes the endpoint a flag that earlier versions reject. */
 const withoutNewFlags =
   "--import=data:text/javascript,process.argv=process.argv.filter((arg)=>arg!=='--accept-sse')";
 
@@ -117,11 +116,13 @@ interface Loaded {
   readonly tally: Tally;
   readonly restart: Rolling['restart'];
   readonly served: Rolling['served'];
-  /** Resolves once each transaction that was cut off has told its client how it ended. */
+  /** Resolves once the client of every interrupted transaction has learned its outcome. */
   readonly settled: () => Promise<void>;
 }
 
-/** Keeps in `open` the tokens of transactions whose last answer did not tell their outcome. */
+/**
+ * Wraps `call` so that `open` holds the idempotency tokens of transactions with an unknown outcome.
+ */
 const notingOpen =
   (call: Call, open: Set<string>): Call =>
   async (operation, input) => {
@@ -133,7 +134,10 @@ const notingOpen =
     return answer;
   };
 
-/** Under the traffic of a game day, and verified as there. `isEarlier`: a role begins in the earlier program. */
+/**
+ * Runs `work` under game day traffic, then verifies the region as a game day does. `isEarlier`
+ * selects the roles that start in the earlier version.
+ */
 async function withTables(
   isEarlier: (role: string) => boolean,
   work: (loaded: Loaded) => Promise<void>,
@@ -184,7 +188,7 @@ async function withTables(
 }
 
 it.runIf(isLong && isAvailable(unpinned))(
-  `${unpinned} and ${today} serve tables together: no error, and nothing lost`,
+  `${unpinned} and ${today} serve tables together without errors or lost writes`,
   { timeout },
   () =>
     withTables(
@@ -197,7 +201,7 @@ it.runIf(isLong && isAvailable(unpinned))(
 );
 
 it.runIf(isLong && isAvailable(unpinned))(
-  `a whole region goes from ${unpinned} to ${today} in the order of the manual, and back`,
+  `a whole region upgrades from ${unpinned} to ${today} in the documented order, and rolls back`,
   { timeout },
   () =>
     withTables(
@@ -219,7 +223,8 @@ it.runIf(isLong && isAvailable(unpinned))(
             await restart(role, isLater);
             await expect.poll(allAnswer, { timeout: 120_000, interval: 250 }).toBe(true);
             await served();
-            // The one endpoint has no stand-in, and what it cuts off is in progress until a sweep ends it.
+            // There is only one endpoint, so transactions that its restart interrupts stay in
+            // progress until the sweeper finishes them.
             if (role === 'endpoint') await settled();
             const { errors } = tally.take();
             const step = `${role} goes ${isLater ? 'up' : 'down'}; so far ${JSON.stringify(tally.errors)}`;

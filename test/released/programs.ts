@@ -1,4 +1,7 @@
-/** The programs that are mixed in tests: the first release, the first of later formats, and today's. */
+/**
+ * The program versions that the mixed-version tests run, from the first release to the current
+ * build.
+ */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,9 +9,9 @@ import { join } from 'node:path';
 const repository = join(import.meta.dirname, '../..');
 export const released = '8fc4b4c';
 export const today = 'today';
-/** The last one before there were pins. */
+/** The last version without format pins. */
 export const unpinned = 'bf46e92';
-/** In their order. Between the first and `unpinned`: one of format 1, and one of format 3. */
+/** Oldest first. The two versions between `released` and `unpinned` write formats 1 and 3. */
 export const versions = [released, '2426dc2', '1b712dc', unpinned, today];
 
 /** False for a version that must be built from Git history, in a shallow clone or a source archive. */
@@ -25,7 +28,7 @@ export function isAvailable(version: string): boolean {
 export async function programOf(version: string): Promise<string> {
   if (version === released) return join(import.meta.dirname, 'program/triad.mjs');
   if (version === today) return join(repository, 'dist/src/main.js');
-  // Below the repository, where packages are found.
+  // The build must be inside the repository, so that it finds `node_modules`.
   const folder = join(repository, 'dist/versions', version);
   const main = join(folder, 'main.js');
   if (existsSync(main)) return main;

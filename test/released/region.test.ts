@@ -1,6 +1,6 @@
 /**
- * A region's folder that the first released version wrote (8fc4b4c) is a region of today's: every key is
- * there, its archive goes on, and it takes writes.
+ * The current build can run a region folder that the first release (8fc4b4c) wrote: every key is
+ * present, archiving continues, and the region accepts writes.
  */
 import { execFile } from 'node:child_process';
 import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -18,7 +18,7 @@ import type { ProcessRegion } from '../process/processRegion.ts';
 const released = join(import.meta.dirname, 'region');
 const main = join(import.meta.dirname, '../../dist/src/main.js');
 
-/** What was written, in order: puts, a delete, and a put on a condition. */
+/** The items that result from the recorded puts, a delete and a conditional put. */
 const kept: Readonly<Record<string, string | null>> = {
   ...Object.fromEntries([0, 1, 2, 3].map((i) => [`key-${i}`, `newer ${i}`])),
   ...Object.fromEntries([4, 5, 6, 7, 8, 9].map((i) => [`key-${i}`, `value ${i}`])),
@@ -28,7 +28,7 @@ const kept: Readonly<Record<string, string | null>> = {
   large: 'abc'.repeat(700),
 };
 
-/** The ports of then may be taken. */
+/** Copies the region and assigns free ports, because the original ones may be in use. */
 async function onFreePorts(folder: string): Promise<void> {
   cpSync(released, folder, { recursive: true });
   const path = join(folder, 'region.json');
@@ -45,7 +45,7 @@ beforeAll(async () => {
 });
 afterAll(() => region.close());
 
-it('holds all that was written, and takes writes', async () => {
+it('holds everything that was written, and accepts writes', async () => {
   const read = async (key: string): Promise<[string, string | null]> => [
     key,
     await region.client.get(key),
@@ -55,7 +55,7 @@ it('holds all that was written, and takes writes', async () => {
   expect(await region.client.get('key-11')).toBe('back');
 });
 
-it('is restored from its archive alone, with a warning of what cannot be proved', async () => {
+it('is restored from its archive alone, with a warning that completeness cannot be proved', async () => {
   const data = mkdtempSync(join(tmpdir(), 'triad-released-'));
   onTestFinished(() => rmSync(data, { recursive: true }));
   const restoreTo = (time: string) =>
@@ -97,7 +97,7 @@ it('exits with 2 if its archive lacks a segment, and with 3 after a partial rest
   });
 });
 
-it('has copies and an archive that agree', async () => {
+it('has replicas that agree with the archive', async () => {
   const args = [main, 'scrub', '--data', region.folder, '--json'];
   const { stdout } = await promisify(execFile)(process.execPath, args);
   const { groups } = JSON.parse(stdout) as { groups: { verdict: string }[] };

@@ -1,4 +1,7 @@
-/** Two programs on three nodes: walks through all ways to give them out, one restart a step. */
+/**
+ * Performs rolling restarts that take three nodes through every assignment of two program versions,
+ * with one restart per step.
+ */
 import { expect } from 'vitest';
 import { survey } from '../../src/services/deployment/survey.ts';
 import { upgradePlan } from '../../src/services/deployment/upgradePlan.ts';
@@ -7,21 +10,27 @@ import type { RegionConfig } from '../../src/services/region/regionConfig.ts';
 
 const named = (digits: string): readonly string[] => [...digits].map((digit) => `n${digit}`);
 
-/** The node that changes its program at each step: all eight assignments are passed. */
+/** The node that switches its version at each step. The sequence visits all eight assignments. */
 export const eachAssignment = named('1213121');
-/** Each node goes up and down beside each assignment of the other two: all 24 steps that there are. */
+/**
+ * All 24 possible steps: each node is upgraded and downgraded under each assignment of the other
+ * two.
+ */
 export const eachStep = named('112123321332322121133213');
 
 export interface Rolling {
   readonly region: RegionConfig;
   readonly steps: readonly string[];
-  /** Stops a node by SIGTERM, and starts it again in the later program, or in the earlier one. */
+  /** Stops a node with SIGTERM, and restarts it in the later or the earlier version. */
   readonly restart: (node: string, isLater: boolean) => Promise<void>;
   /** Resolves once clients have been served again. */
   readonly served: () => Promise<unknown>;
 }
 
-/** Each node goes when `triad upgrade --check` would let it. Tells the assignments that were passed. */
+/**
+ * Restarts each node as soon as `triad upgrade --check` would allow it. Returns the assignments
+ * that were visited.
+ */
 export async function roll({
   region,
   steps,

@@ -1,4 +1,7 @@
-/** `triad upgrade --check` on a stopped region, and a program that is two formats behind its folder. */
+/**
+ * Tests `triad upgrade --check` on a stopped region, and a program that is two formats behind its
+ * folder.
+ */
 import { execa } from 'execa';
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -21,7 +24,7 @@ const filesOf = (folder: string): readonly (readonly [string, string])[] =>
     return [path, entry.isFile() ? readFileSync(path, 'hex') : ''];
   });
 
-it('takes the folders of the first release, and refuses one that is two formats ahead, untouched', async () => {
+it('accepts the folders of the first release, and rejects one two formats ahead without changing it', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'triad-upgrade-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   cpSync(join(import.meta.dirname, 'region'), folder, { recursive: true });
