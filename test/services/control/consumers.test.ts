@@ -1,4 +1,4 @@
-/** What `triad top` shows, from what nodes have counted. */
+/** Tests how `triad top` aggregates the consumption that nodes have counted. */
 import { expect, it } from 'vitest';
 import { Consumption } from '../../../src/services/admission/consumption.ts';
 import { tableUses } from '../../../src/services/control/consumers.ts';
@@ -11,7 +11,7 @@ const names = new Map([
   [games, 'games'],
 ]);
 
-it('adds up what nodes have counted lately, the hottest first, and passes over who does not answer', () => {
+it('sums recent consumption, lists the hottest first, and skips nodes that do not respond', () => {
   let nowMs = 500;
   const node = new Consumption(() => nowMs);
   const ask = (table: string, group: number, kind: 'read' | 'write', times: number): void => {
@@ -55,7 +55,7 @@ it('adds up what nodes have counted lately, the hottest first, and passes over w
   expect(tableUses([{ partitions: node.all }], names)[0]).toMatchObject({ write: 0 });
 });
 
-it('tells no more of a table that was throttled long ago, and may be gone', () => {
+it('stops reporting a table that was last throttled long ago and may be deleted', () => {
   let nowMs = 0;
   const node = new Consumption(() => nowMs);
   for (const table of ['gone', 'lately', 'new']) {

@@ -1,4 +1,4 @@
-/** What `triad recover` takes for a copy that is coming on. */
+/** Tests what `triad recover` counts as progress of a replica copy. */
 import { expect, it } from 'vitest';
 import { CopyGrowth } from '../../../src/services/control/copyGrowth.ts';
 import type { GroupStatus, NodeStatus } from '../../../src/services/node/status/nodeStatus.ts';
@@ -8,11 +8,11 @@ const items = (group: number, pieces: number): Look => ({ group, copied: 0, piec
 const log = (group: number, copied: number): Look => ({ group, copied });
 
 it.each([
-  ['pieces of items', [items(1, 1), items(1, 2), items(1, 2)], 1],
-  ['slots after them', [items(1, 9), log(1, 1), log(1, 2), log(1, 2)], 2],
-  ['pieces of one whose turn is first', [log(1, 0), items(2, 1), items(2, 2)], 2],
-  ['no copy that has begun anew', [items(1, 2), log(1, 0), items(1, 1), items(1, 2)], 0],
-  ['no writes of a group that serves', [items(1, 1), log(2, 5), log(2, 6)], 0],
+  ['snapshot chunks as progress', [items(1, 1), items(1, 2), items(1, 2)], 1],
+  ['log slots after the snapshot as progress', [items(1, 9), log(1, 1), log(1, 2), log(1, 2)], 2],
+  ['chunks of a copy that is ahead in the queue as progress', [log(1, 0), items(2, 1), items(2, 2)], 2],
+  ['no progress for a copy that has restarted', [items(1, 2), log(1, 0), items(1, 1), items(1, 2)], 0],
+  ['no progress for the writes of a serving group', [items(1, 1), log(2, 5), log(2, 6)], 0],
 ])('counts %s', (_, looks, lastMs) => {
   const growth = new CopyGrowth();
   for (const [nowMs, look] of looks.entries())

@@ -1,4 +1,6 @@
-/** Which groups the control plane has split, by what their leaders have seen. */
+/**
+ * Tests which groups the control plane decides to split, given the load that their leaders report.
+ */
 import { expect, it } from 'vitest';
 import { Consumption, heatMs } from '../../../src/services/admission/consumption.ts';
 import { DueSplits } from '../../../src/services/control/dueSplits.ts';
@@ -11,7 +13,7 @@ const hot = (group: number, generation = 1): Loaded => {
   return { range: { ...whole, group, generation }, bytes: 0, middle: undefined, hot: `at${group}` };
 };
 
-it('names all that are due, and none for what it served before its last split', () => {
+it('returns every split that is due, and ignores traffic from before a group’s last split', () => {
   const due = new DueSplits(100);
   const places = (loads: readonly Loaded[], nowMs: number): string[] =>
     due.of(table, loads, nowMs).map(({ at }) => at);
@@ -22,7 +24,7 @@ it('names all that are due, and none for what it served before its last split', 
   expect(places([hot(1, 2)], 3 * heatMs)).toEqual(['at1']);
 });
 
-it('takes one hot item for what it is, whatever an index was asked before', () => {
+it('recognizes a single hot item, regardless of earlier requests to an index', () => {
   let nowMs = 0;
   const consumption = new Consumption(() => nowMs);
   const placeAfter = (keyOf: (i: number) => string): string | undefined => {

@@ -1,4 +1,7 @@
-/** A node that leaves and is silent counts as empty, unless the group that is to end says otherwise. */
+/**
+ * A leaving node that does not respond counts as empty, unless the group that is being dropped
+ * still lists it as a member.
+ */
 import { expect, it } from 'vitest';
 import { emptyNodes } from '../../../src/services/control/emptyNodes.ts';
 
@@ -13,7 +16,7 @@ it.each([
   ['n1 n2 old1', 'n1 n2 n3', ['old2']],
   ['n1 n2 old1', 'n1 n3', undefined],
   ['n1 old1 old2', 'n1 n2 n3', undefined],
-])('of a group on %s, where %s answer, are %j', (holders, answering, empty) => {
+])('for a group on %s, when %s respond, the empty nodes are %j', (holders, answering, empty) => {
   const members = holders.split(' ').map((node) => `${node}-a`);
   const groups = [{ group: 7, epoch: 2, members }];
   const seen = answering.split(' ').map((node) => ({ node, groups: node === 'n1' ? groups : [] }));
@@ -23,7 +26,7 @@ it.each([
 it.each([
   ['n1 n2 n3', ['old1', 'old2']],
   ['n1 n3', []],
-])('of a group that none of %s has, are %j', (answering, empty) => {
+])('for a group that none of %s holds, the empty nodes are %j', (answering, empty) => {
   const seen = answering.split(' ').map((node) => ({ node, groups: [] }));
   expect(emptyNodes(nodes, seen, 7)).toEqual(empty);
 });

@@ -1,4 +1,4 @@
-/** What deleted tables left in the archive. */
+/** Tests the removal of the archived data of deleted tables. */
 import { expect, it, vi } from 'vitest';
 import { removeEnded } from '../../../src/services/control/endedArchives.ts';
 import { groupName, manifestName } from '../../../src/storage/archive/archiveManifest.ts';
@@ -16,7 +16,7 @@ const at = (days: number, regionDays = days) => ({
   keepMs,
 });
 
-it('leaves after as many days as one can go back, and nothing else does', async () => {
+it('removes a deleted group after the retention period, and nothing else', async () => {
   const store = diskStore(memoryDisk());
   const live = [manifestName(1), manifestName(there)];
   for (const name of [...live, manifestName(gone), `${groupName(gone)}-1`])
@@ -25,7 +25,7 @@ it('leaves after as many days as one can go back, and nothing else does', async 
     await removeEnded(store, new Set(groups), at(days));
     return store.list('group-');
   };
-  // A group that was made a moment ago is in the archive before it is in what was read.
+  // A newly created group appears in the archive before it appears in the list of live groups.
   expect(await after(1, [])).toHaveLength(6);
   expect(await after(2, [there])).toHaveLength(5);
   expect(await after(36, [there])).toHaveLength(5);
@@ -33,7 +33,7 @@ it('leaves after as many days as one can go back, and nothing else does', async 
   expect((await after(99, [there])).sort()).toEqual(live);
 });
 
-it('does not ask for all names of a group that is there', async () => {
+it('does not list every object of a live group', async () => {
   const plain = diskStore(memoryDisk());
   for (let i = 0; i < 2_500; i += 1) await plain.put(`${groupName(there)}-${i}`, Buffer.alloc(0));
   await plain.put(manifestName(gone), Buffer.alloc(0));
@@ -58,7 +58,7 @@ it("counts the days by the region's clocks too, and asks for them only when some
   expect(await store.list('group-')).toContain(manifestName(gone));
 });
 
-it('goes on beyond a group that cannot be removed', async () => {
+it('continues after a group that cannot be removed', async () => {
   const store = diskStore(memoryDisk());
   for (const group of [gone, gone + 1]) await store.put(manifestName(group), Buffer.alloc(0));
   await removeEnded(store, new Set(), at(1));

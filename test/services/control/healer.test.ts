@@ -1,4 +1,4 @@
-/** The healer looks at a region that is whole seldom, and at one that misses a node in time. */
+/** The healer polls a healthy region rarely, but reacts promptly when a node fails. */
 import pino from 'pino';
 import { describe, expect, it } from 'vitest';
 import { failedAfterMs, Healer } from '../../../src/services/control/healer.ts';
@@ -12,7 +12,7 @@ const names = ['n1', 'n2', 'n3', 'l1'];
 const members = ['n1-1', 'n2-1', 'n3-1'];
 const leaseMs = 2_000;
 const stepMs = 50;
-/** How often the healer wakes, and what a step of the test adds. */
+/** The healer's wake-up interval, plus the granularity of the test's clock. */
 const wakesMs = 250 + stepMs;
 
 const region: RegionConfig = {
@@ -56,16 +56,22 @@ function statusOf(id: string): { node: string; mode: string; groups: readonly Gr
   return { node: id, mode: 'up', groups: id === 'l1' ? [] : [held] };
 }
 
-/** How long a machine without power is waited for: one whose process has ended refuses at once. */
+/**
+ * The timeout for a machine without power. If only the process has exited, the connection is
+ * refused at once.
+ */
 const silentMs = 2_000;
 
-/** A region whose third node answers until it is killed, and when whom the healer asked. */
+/**
+ * Simulates a region whose third node responds until it is killed. `requests` records which nodes
+ * the healer sent changes to, and when.
+ */
 function watchedRegion({ hasPower = true } = {}) {
   let nowMs = 0;
   let killed = false;
   let slowUntilMs = 0;
-  let looks = 0;
-  const asked: { readonly node: string; readonly atMs: number }[] = [];
+  let polls = 0;
+  const requests: { readonly node: string; readonly atMs: number }[] = [];
   const timers: (() => void)[] = [];
   const clock: Clock = {
     nowMs: () => nowMs,
@@ -93,7 +99,7 @@ function watchedRegion({ hasPower = true } = {}) {
   const wire: Wire = {
     listen: () => Promise.reject(new Error('nobody listens')),
     connect({ port }) {
-      asked.push({ node: names[port - 1]!, atMs: nowMs });
+      requests.push({ node: names[port - 1]!, atMs: nowMs });
       return Promise.reject(new Error('refused'));
     },
   };
@@ -111,7 +117,7 @@ function watchedRegion({ hasPower = true } = {}) {
   };
   const fetchPage = ({ port }: Address, path: string): Promise<unknown> => {
     const id = names[port - 11]!;
-    if (path === '/status' && id === 'n1') looks += 1;
+    if (path === '/status' && id === 'n1') polls += 1;
     if (killed && id === 'n3') return refusal();
     const page = path === '/health' ? { run: id } : statusOf(id);
     return id === 'n3' && nowMs < slowUntilMs ? late(page) : Promise.resolve(page);
@@ -119,13 +125,13 @@ function watchedRegion({ hasPower = true } = {}) {
   const logger = pino({ level: 'silent' });
   const healer = new Healer({ region, wire, clock, fetchPage, logger });
   return {
-    asked,
+    requests,
     close: () => healer.close(),
     kill: () => void (killed = true),
-    looks: () => looks,
+    polls: () => polls,
     nowMs: () => nowMs,
-    /** The healer's process gets no time for so long, and the third node answers late after that. */
-    stopFor(ms: number, lateMs: number): void {
+    /** Pauses the healer's process for `ms`. The third node then responds `lateMs` late. */
+    pauseFor(ms: number, lateMs: number): void {
       nowMs += ms;
       slowUntilMs = nowMs + lateMs;
     },
@@ -140,41 +146,42 @@ function watchedRegion({ hasPower = true } = {}) {
 }
 
 describe('a healer', () => {
-  // A region that is whole is looked at every five seconds, but a silent node at once.
+  // A healthy region is polled every five seconds, but an unresponsive node triggers a poll at
+  // once.
   it.each([
     ...[0, 1_250, 2_500, 4_000].map((restMs) => ({ restMs, hasPower: true, what: 'process' })),
     ...[0, 1_250, 2_500, 4_000].map((restMs) => ({ restMs, hasPower: false, what: 'machine' })),
   ])(
-    'asks for a log replica as soon as a $what has failed, $restMs ms after it saw all was whole',
+    'requests a log replica as soon as a $what has failed, $restMs ms after a healthy poll',
     async ({ restMs, hasPower }) => {
-      const { asked, close, kill, nowMs, pass } = watchedRegion({ hasPower });
+      const { requests, close, kill, nowMs, pass } = watchedRegion({ hasPower });
       await pass(6_000 + restMs);
       kill();
       const killedMs = nowMs();
       await pass(10_000);
       close();
-      expect(asked[0]?.node).toBe('l1');
-      const lateMs = asked[0]!.atMs - killedMs;
+      expect(requests[0]?.node).toBe('l1');
+      const lateMs = requests[0]!.atMs - killedMs;
       expect(lateMs).toBeGreaterThan(failedAfterMs(leaseMs) - wakesMs);
       expect(lateMs).toBeLessThanOrEqual(failedAfterMs(leaseMs) + wakesMs);
     },
   );
 
-  it('replaces nobody that it did not hear since it was stopped itself', async () => {
-    const { asked, close, pass, stopFor } = watchedRegion();
+  it('replaces no node for a silence that its own pause caused', async () => {
+    const { requests, close, pass, pauseFor } = watchedRegion();
     await pass(6_000);
-    stopFor(10_000, 1_000);
+    pauseFor(10_000, 1_000);
     await pass(10_000);
     close();
-    expect(asked).toEqual([]);
+    expect(requests).toEqual([]);
   });
 
-  it('leaves a region that is whole alone', async () => {
-    const { asked, close, looks, pass } = watchedRegion();
+  it('leaves a healthy region alone', async () => {
+    const { requests, close, polls, pass } = watchedRegion();
     await pass(60_000);
     close();
-    expect(asked).toEqual([]);
-    expect(looks()).toBeGreaterThan(5);
-    expect(looks()).toBeLessThan(20);
+    expect(requests).toEqual([]);
+    expect(polls()).toBeGreaterThan(5);
+    expect(polls()).toBeLessThan(20);
   });
 });

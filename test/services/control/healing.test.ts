@@ -1,4 +1,7 @@
-/** What the healer asks for, from what the nodes say: one change at a time, and none that harms. */
+/**
+ * Tests which changes the healer requests for the statuses that nodes report. It must request one
+ * change at a time, and never a harmful one.
+ */
 import { describe, expect, it } from 'vitest';
 import { Healing, lagMax } from '../../../src/services/control/healing.ts';
 import type { SeenNode } from '../../../src/services/control/healing.ts';
@@ -53,7 +56,11 @@ function replica(id: string, changed: Partial<GroupStatus> = {}): GroupStatus {
   };
 }
 
-/** What is to be done where these replicas answer; a node that holds none gives `[]`. */
+/**
+ * Plans the healing of a region. `statuses` gives each node's replicas, or the number of
+ * milliseconds for which the node has been down. Returns the requested changes (`found`), and
+ * whether the region is healthy (`whole`).
+ */
 function deeds(
   seen: Record<string, readonly GroupStatus[] | number>,
   modes: Record<string, LogMode> = {},
@@ -91,8 +98,8 @@ function deeds(
 const leader = replica('n1-1', { serving: true, phase: 'leader' });
 const follower = replica('n3-1');
 
-describe('a group that misses a member', () => {
-  it('is left alone until the member has been silent for long, and without a leader', () => {
+describe('a group with a missing member', () => {
+  it('is left alone until the member has been down for long enough, and while it has no leader', () => {
     const n2 = [replica('n2-1')];
     expect(deeds({ n1: [leader], n2, n3: [follower] })).toEqual({ found: [], whole: true });
     expect(deeds({ n1: [leader], n2: afterMs - 1, n3: [follower] })).toEqual({
@@ -105,7 +112,7 @@ describe('a group that misses a member', () => {
     });
   });
 
-  it('gets a log replica: it copies first, and then is proposed for the epoch that was seen', () => {
+  it('gets a log replica, which catches up first and is then proposed for the observed epoch', () => {
     const build = ['l1', { kind: 'build', source: 'n1' }];
     expect(deeds({ n1: [leader], n2: afterMs, n3: [follower] })).toEqual({
       found: [build],
@@ -124,7 +131,7 @@ describe('a group that misses a member', () => {
     });
   });
 
-  it('keeps its log replica until the next one has the items, however short the log is', () => {
+  it('keeps its log replica until the replacement has the items, however short the log is', () => {
     const epoch = { epoch: 2, members: ['n1-1', 'l1-a', 'n3-1'], storage: ['n1-1', 'n3-1'] };
     const asked = (copied: number, base = 0) =>
       deeds({
@@ -138,15 +145,15 @@ describe('a group that misses a member', () => {
     expect(asked(8, 8)).toMatchObject({ found: [['n1', { kind: 'reconfigure' }]] });
   });
 
-  it('gets one at once where the node is there and has lost it', () => {
+  it('gets a log replica at once if the node is up but has lost its replica', () => {
     expect(deeds({ n1: [leader], n2: [], n3: [follower] })).toEqual({
       found: [['l1', { kind: 'build', source: 'n1' }]],
       whole: false,
     });
   });
 
-  // Replicas of all groups begin with the same name on a node.
-  it('gets one where the node has a replica of another group by the same name', () => {
+  // The initial replicas of all groups on a node have the same name.
+  it('gets a log replica if the node has only a same-named replica of another group', () => {
     const other = replica('n2-1', { group: 2 });
     const quarantined = { n2: 'quarantined' } as const;
     expect(deeds({ n1: [leader], n2: [other], n3: [follower] }, quarantined)).toEqual({
@@ -155,7 +162,7 @@ describe('a group that misses a member', () => {
     });
   });
 
-  it('gets one at once for a node whose disk is full, which is asked for nothing', () => {
+  it('gets a log replica at once if a node’s disk is full, and sends that node no requests', () => {
     const seen = { n1: [leader], n2: [replica('n2-1')], n3: [follower] };
     const full = { n2: 'readOnly' } as const;
     expect(deeds(seen, full)).toEqual({
@@ -176,14 +183,14 @@ describe('a group that misses a member', () => {
       found: [['n2', { kind: 'build', source: 'n1' }]],
       whole: false,
     });
-    // A log with damage in other places takes what a new replica writes.
+    // A log that is damaged elsewhere still accepts the writes of a new replica.
     expect(deeds({ ...after, n2: [] }, { n2: 'quarantined' })).toEqual({
       found: [['n2', { kind: 'build', source: 'n1' }]],
       whole: false,
     });
   });
 
-  it('gets a storage replica where no other host of log replicas is left', () => {
+  it('gets a storage replica if no host for a log replica is left', () => {
     expect(deeds({ n1: [leader], n2: [], n3: [follower], l1: 5 })).toEqual({
       found: [['n2', { kind: 'build', source: 'n1' }]],
       whole: false,
@@ -191,13 +198,13 @@ describe('a group that misses a member', () => {
   });
 });
 
-describe('a group with damaged copies', () => {
+describe('a group with damaged replicas', () => {
   const all = { n1: [leader], n2: [replica('n2-1')], n3: [follower] };
   const ends = (node: string): unknown => {
     return [node, { kind: 'retire', replica: `${node}-1`, epoch: 1 }];
   };
 
-  it('replaces one while both others are whole, and ends it then, to build it again', () => {
+  it('replaces one while both others are healthy, and then retires it so that it can be rebuilt', () => {
     const build = ['l1', { kind: 'build', source: 'n1' }];
     expect(deeds(all, {}, region, ['n3'])).toEqual({ found: [build], whole: false });
     const waits = replica('l1-2', { epoch: 0, members: [], storage: [], copied: 9 });
@@ -217,17 +224,17 @@ describe('a group with damaged copies', () => {
     expect(deeds(replaced, {}, region, ['n3'])).toEqual({ found: [ends('n3')], whole: false });
   });
 
-  it('ends one first where no other node has room for its group', () => {
+  it('retires the damaged replica first if no other node can host the group', () => {
     const within = { ...region, nodes: nodes.filter(({ id }) => id !== 'l1') };
     expect(deeds(all, {}, within, ['n3'])).toEqual({ found: [ends('n3')], whole: false });
   });
 
   it.each([
     ['two are damaged', all, {}, ['n2', 'n3']],
-    ['all of them are', all, {}, ['n1', 'n2', 'n3']],
+    ['all of them are damaged', all, {}, ['n1', 'n2', 'n3']],
     ['another node does not answer', { ...all, n2: 10 }, {}, ['n3']],
-    ['the disk of another one is full', all, { n2: 'readOnly' as const }, ['n1']],
-  ])('keeps them where %s', (_, seen, modes, damagedAt) => {
+    ['the disk of another node is full', all, { n2: 'readOnly' as const }, ['n1']],
+  ])('keeps the damaged replicas if %s', (_, seen, modes, damagedAt) => {
     const { found, whole } = deeds(seen, modes, region, damagedAt) as {
       found: readonly [string, { readonly kind: string }][];
       whole: boolean;
@@ -236,15 +243,15 @@ describe('a group with damaged copies', () => {
     expect(whole).toBe(false);
   });
 
-  it('is looked for soon where a member is in doubt', () => {
+  it('counts as unhealthy while a member is in doubt', () => {
     expect(deeds(all, {}, region, [], ['n2'])).toEqual({ found: [], whole: false });
   });
 
-  it('keeps it while another member is in doubt, which needs all others to be whole again', () => {
+  it('keeps a damaged replica while another member is in doubt and needs all others to recover', () => {
     expect(deeds(all, {}, region, ['n3'], ['n2'])).toEqual({ found: [], whole: false });
   });
 
-  it('is built again where it was, though another node is free: that one is whole then, too', () => {
+  it('is rebuilt on the same node although another is free, which also repairs that node', () => {
     const n4 = { ...nodes[0]!, id: 'n4', zone: 'z4' };
     const later = { epoch: 2, members: ['l1-2', 'n2-1', 'n3-1'], storage: ['n2-1', 'n3-1'] };
     const seen = {
@@ -259,7 +266,7 @@ describe('a group with damaged copies', () => {
     expect(deeds(seen, {}, within)).toEqual({ found: [['n4', build]], whole: false });
   });
 
-  it('keeps the second while the first is built again, and replaces it then', () => {
+  it('keeps the second damaged replica while the first is rebuilt, and then replaces it', () => {
     const later = { epoch: 2, members: ['l1-2', 'n2-1', 'n3-1'], storage: ['n2-1', 'n3-1'] };
     const standIn = {
       n1: [replica('n1-7', { epoch: 0, members: [], storage: [], copied: 0 })],
@@ -289,7 +296,7 @@ describe('a group with a log replica', () => {
   const n1 = [replica('n1-1', { ...now, serving: true })];
   const [n3, l1] = [[replica('n3-1', now)], [replica('l1-a', { ...now, role: 'log' })]];
 
-  it('ends what was left out and is too far behind, and then builds a storage replica in its place', () => {
+  it('retires a removed replica that is too far behind, and then builds a storage replica there', () => {
     const cut = [{ ...n1[0]!, base: 10 }];
     expect(deeds({ n1: cut, n2: [replica('n2-1')], n3, l1 })).toEqual({
       found: [['n2', { kind: 'retire', replica: 'n2-1', epoch: 1 }]],
@@ -348,7 +355,7 @@ describe('a group with a log replica', () => {
       expect(kinds(deeds({ n1, earlier: [old], n3, l1 }, {}, within))).toEqual(['retire earlier']);
     });
 
-    it('does not resume if a forced recovery may have discarded what it has', () => {
+    it('does not resume if a forced recovery may have discarded the old replica’s entries', () => {
       const others = replica('n2-1', { members: ['n1-1', 'n2-1', 'n3-lost'] });
       expect(kinds(deeds({ ...seen, n2: [others] }))).toEqual(['retire n2']);
       const apart = [replica('n3-1', { epoch: 2, members: ['n1-1', 'n2-9', 'n3-1'] })];
@@ -360,7 +367,7 @@ describe('a group with a log replica', () => {
     });
   });
 
-  it('keeps a copy of items that goes on while another member fails', () => {
+  it('keeps a snapshot transfer running while another member fails', () => {
     const another = { ...nodes[3]!, id: 'l2', zone: 'z3' };
     const within = { ...region, nodes: [...nodes, another] };
     const waiting = { epoch: 0, members: [], storage: [], copied: 0 };
@@ -369,7 +376,7 @@ describe('a group with a log replica', () => {
       found: [['l2', { kind: 'build', source: 'n1' }]],
       whole: false,
     });
-    // A log replica copies little, and begins anew when it is needed.
+    // A log replica copies little, so it is retired and rebuilt when it is needed.
     const l2 = [replica('l2-x', { ...waiting, role: 'log' })];
     const retired = ['l2', { kind: 'retire', replica: 'l2-x', epoch: 0 }];
     const built = ['n2', { kind: 'build', source: 'n1' }];
@@ -379,7 +386,7 @@ describe('a group with a log replica', () => {
     });
   });
 
-  it('stays as it is while no node is free, and ends a copy that nobody needs', () => {
+  it('stays unchanged while no node is free, and retires a copy that is no longer needed', () => {
     expect(deeds({ n1, n2: afterMs, n3, l1 })).toEqual({ found: [], whole: false });
     const waits = replica('l1-b', { epoch: 0, members: [], storage: [] });
     const n2 = [replica('n2-1')];
@@ -420,26 +427,26 @@ describe('zones', () => {
     l1: [replica('l1-a', { ...now, role: 'log' })],
   };
 
-  it('move a log replica out of the zone of another member, and no other one', () => {
+  it('move a log replica only if that takes it out of another member’s zone', () => {
     const [near, far] = [host('l1', 'z3'), host('l1', 'z2')];
     expect(deeds(standIn, {}, beside(near, host('l2', 'z2')))).toMatchObject(builds('l2'));
     expect(deeds(standIn, {}, beside(near, host('l2', 'z1')))).toMatchObject({ found: [] });
     expect(deeds(standIn, {}, beside(far, host('l2', 'z4')))).toMatchObject({ found: [] });
   });
 
-  it('replace the log replica while a failed member cannot be', () => {
+  it('replace the log replica while a failed member cannot be replaced', () => {
     const seen = { ...standIn, n2: [], n3: afterMs };
     expect(deeds(seen, {}, beside(host('l1', 'z2')))).toMatchObject(builds('n2'));
   });
 
-  it('do not stop a region of one zone from healing', () => {
+  it('do not stop a single-zone region from healing', () => {
     const one = { ...region, nodes: nodes.map((node) => ({ ...node, zone: 'z1' })) };
     expect(deeds(failed, {}, one)).toMatchObject(builds('l1'));
   });
 });
 
 describe('the name of a replica', () => {
-  it('tells its node, and is given once', () => {
+  it('identifies its node, and is unique', () => {
     const [group] = region.groups;
     const [one, other] = [newReplica('n2-x'), newReplica('n2-x')];
     expect([nodeOf(group, one), one === other]).toEqual(['n2-x', false]);
@@ -447,18 +454,18 @@ describe('the name of a replica', () => {
   });
 });
 
-describe('what remains of a damaged replica', () => {
-  const whole = { n1: [leader], n2: [replica('n2-1')], n3: [follower] };
+describe('the remains of a damaged replica', () => {
+  const healthy = { n1: [leader], n2: [replica('n2-1')], n3: [follower] };
   const left = (seen: Parameters<typeof deeds>[0], node: string): unknown =>
     deeds(seen, {}, region, [], [], [node]);
 
-  it('is given up where a leader serves without a member on that node', () => {
+  it('are discarded if a leader serves without a member on that node', () => {
     const retire = ['l1', { kind: 'retire', replica: '', epoch: 0 }];
-    expect(left(whole, 'l1')).toMatchObject({ found: [retire] });
-    expect(left({ ...whole, n1: [replica('n1-1')] }, 'l1')).toMatchObject({ found: [] });
+    expect(left(healthy, 'l1')).toMatchObject({ found: [retire] });
+    expect(left({ ...healthy, n1: [replica('n1-1')] }, 'l1')).toMatchObject({ found: [] });
   });
 
-  it('is kept while it may be a member', () => {
+  it('are kept while they may belong to a member', () => {
     const members = ['n1-1', 'l1-a', 'n3-1'];
     const next = { epoch: 2, members, storage: ['n1-1', 'n3-1'] };
     const seen = { n1: [{ ...leader, ...next }], n3: [{ ...follower, ...next }] };

@@ -1,4 +1,4 @@
-/** Which leaders move, and when none does. */
+/** Tests when the control plane moves leaders between nodes, and when it does not. */
 import { describe, expect, it } from 'vitest';
 import { LeaderBalance, settleMs } from '../../../src/services/control/leaderBalance.ts';
 import type { ObservedNode } from '../../../src/services/control/leaderBalance.ts';
@@ -10,7 +10,7 @@ const address = { host: '127.0.0.1', port: 1 };
 /** Three nodes that hold every group, under a replica name equal to the node's. */
 class Region {
   readonly #balance = new LeaderBalance();
-  /** By group number, from 1. */
+  /** The leader of each group, indexed by group number minus 1. */
   readonly leaders: string[];
   change = (node: ObservedNode): ObservedNode => node;
   #nowMs = 0;

@@ -1,4 +1,4 @@
-/** Where the members of new groups begin. */
+/** Tests which nodes receive the members of new groups. */
 import { describe, expect, it } from 'vitest';
 import { newMembers } from '../../../src/services/control/members.ts';
 import type { NodeStatus } from '../../../src/services/node/status/nodeStatus.ts';
@@ -22,7 +22,7 @@ const nodesIn = (groups: readonly (readonly string[])[] | undefined): string[][]
   (groups ?? []).map((members) => members.map((member) => nodeOf(undefined, member)));
 
 describe('the members of new groups', () => {
-  it('are on three nodes of three zones, and spread evenly', () => {
+  it('are on three nodes in three zones, and are spread evenly', () => {
     const groups = nodesIn(newMembers(nodes, seen, 10));
     const zoneOf = (id: string) => nodes.find((each) => each.id === id)!.zone;
     for (const ids of groups) expect(new Set(ids.map(zoneOf)).size).toBe(3);
@@ -33,7 +33,7 @@ describe('the members of new groups', () => {
     expect([...leads.values()]).toEqual([2, 2, 2, 2, 2]);
   });
 
-  it('leave the place of a node that is down to whoever comes for it', () => {
+  it('include a placeholder for a node that is down', () => {
     const three = nodes.slice(0, 3);
     const [members] = newMembers(three, [up('n1'), undefined, up('n3')], 1)!;
     expect(nodesIn([members!])[0]!.sort()).toEqual(['n1', 'n2', 'n3']);
@@ -46,14 +46,14 @@ describe('the members of new groups', () => {
     expect(new Set(groups.flat())).toEqual(new Set(['n2', 'n3', 'n4', 'n5']));
   });
 
-  it('do not share a zone because another one is down', () => {
+  it('do not share a zone just because another zone is down', () => {
     const [members] = newMembers(nodes, ['n1', 'n4', 'n2', 'n5'].map(up), 1)!;
     expect(members).toEqual(['n1-dn1', 'n2-dn2', 'n3-none']);
     const more = [...nodes, node('n6', 'z1')];
     expect(newMembers(more, ['n1', 'n4', 'n6'].map(up), 1)).toBeUndefined();
   });
 
-  it('are none where most could not begin', () => {
+  it('are not chosen if a majority could not start', () => {
     expect(newMembers(nodes.slice(0, 3), [up('n1'), undefined, undefined], 1)).toBeUndefined();
   });
 });

@@ -1,4 +1,4 @@
-/** Replicas move until nodes have even shares, and then no more. */
+/** Replicas move until the nodes have even shares, and then stop moving. */
 import { fc, it } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
 import { moves, movesMax } from '../../../src/services/control/moves.ts';
@@ -12,7 +12,7 @@ const nodeOf = (id: string, zone: string, more: Partial<NodeEntry> = {}): NodeEn
 };
 const all = (): boolean => true;
 
-/** Does what is planned, again and again, until nothing is. */
+/** Applies the planned moves repeatedly, until none are planned. */
 function settled(
   nodes: readonly NodeEntry[],
   groups: readonly Placed[],
@@ -28,7 +28,7 @@ function settled(
       expect([kept.length, kept.includes(move.to.id)]).toEqual([group.nodes.length - 1, false]);
       return { ...group, nodes: [...kept, move.to.id] };
     });
-    if (rounds > groups.length * nodes.length) throw new Error('moves come to no end');
+    if (rounds > groups.length * nodes.length) throw new Error('the moves do not terminate');
   }
 }
 
@@ -46,7 +46,7 @@ describe('moves', () => {
       return fc.tuple(fc.constant(nodes), fc.array(held, { minLength: 1, maxLength: 30 }));
     });
 
-  it.prop([region], { seed, numRuns: 200 })('come to an end, and cost no zone', ([nodes, held]) => {
+  it.prop([region], { seed, numRuns: 200 })('terminate, and never reduce the number of zones of a group', ([nodes, held]) => {
     const before = held.map((some, i) => ({
       number: i + 1,
       nodes: some.map(({ id }) => id),
@@ -67,7 +67,7 @@ describe('moves', () => {
     expect(nodes.map(({ id }) => shareOf(groups, id))).toEqual([15, 15, 15, 15]);
   });
 
-  it('relieve a node that is written to too much, within its zone, though shares are even', () => {
+  it('relieve a node with too many writes, within its zone, although replica counts are even', () => {
     const nodes = [...three.map((id) => nodeOf(id, id)), nodeOf('n4', 'n1')];
     const before = placed
       .slice(0, 16)
@@ -88,13 +88,13 @@ describe('moves', () => {
       [20, 20, 0, 20],
     ],
     ['no zone that would gain a quorum', ['n1', 'n2', 'n3', 'n1'], [10, 20, 20, 10]],
-  ])('empty a node that leaves into %s', (_, zones, shares) => {
+  ])('drain a leaving node into %s', (_, zones, shares) => {
     const nodes = zones.map((zone, i) => nodeOf(`n${i + 1}`, zone, { leaving: i === 2 }));
     const { groups } = settled(nodes, placed);
     expect(nodes.map(({ id }) => shareOf(groups, id))).toEqual(shares);
   });
 
-  it('begin none to where nobody can speak, nor between three nodes', () => {
+  it('are not planned to unreachable nodes, nor in a region of three nodes', () => {
     const nodes = [...three, 'n4'].map((id) => nodeOf(id, id));
     expect(moves(nodes, placed, () => false).size).toBe(0);
     expect(moves(nodes.slice(0, 3), placed, all).size).toBe(0);
@@ -109,17 +109,17 @@ describe('moves in three zones of two nodes', () => {
     nodes: ['a', 'b', 'c'].map((zone, bit) => `${zone}${1 + ((i >> bit) & 1)}`),
   }));
 
-  it('empty a node into its own zone', () => {
+  it('drain a node into its own zone', () => {
     const targets = [...moves(leaving, placed, all).values()].map(({ to }) => to.id);
     expect(targets).toEqual(Array.from({ length: movesMax }, () => 'a2'));
   });
 
-  it('give a group the zone back that it has lost', () => {
+  it('restore the zone that a group has lost', () => {
     const { groups } = settled(nodes, [{ number: 1, nodes: ['b1', 'b2', 'c1'] }]);
     expect(zonesOf(nodes, groups[0]!)).toBe(3);
   });
 
-  it('give the first node of a new zone twice the mean share at most', () => {
+  it('give the first node of a new zone at most twice the mean share', () => {
     const two = ['a1', 'a2', 'a3', 'a4', 'b1', 'b2', 'b3', 'b4', 'c1'].map((id) =>
       nodeOf(id, id[0]!),
     );
@@ -127,7 +127,7 @@ describe('moves in three zones of two nodes', () => {
     expect(shareOf(settled(two, before).groups, 'c1')).toBe((2 * 3 * placed.length) / two.length);
   });
 
-  it('pass over groups without a leader, and go on with copies that have begun', () => {
+  it('skip groups without a leader, and continue copies that have started', () => {
     const told = placed.map((group) => ({
       ...group,
       isStuck: group.number < 9,

@@ -1,4 +1,4 @@
-/** How a region is shown to a person whose nodes are not all well. */
+/** Tests how the status of a region with unhealthy nodes is displayed. */
 import { describe, expect, it } from 'vitest';
 import { regionSchema } from '../../../src/services/region/regionConfig.ts';
 import type { GroupStatus, NodeStatus } from '../../../src/services/node/status/nodeStatus.ts';
@@ -37,7 +37,7 @@ const node = (id: string, more: Partial<NodeStatus>): NodeStatus => ({
 const leads = { groups: [{ ...group, phase: 'leader', serving: true }] } as const;
 
 describe('the status of a region', () => {
-  it('says which node is not well and why, what takes nothing, what is damaged, what copies', () => {
+  it('shows which nodes are unhealthy and why, and which replicas are read-only, damaged or copying', () => {
     const copies = { ...group, replica: 'n4-abc', epoch: 0, members: [], storage: [], copied: 12 };
     const status = regionStatus(region, [
       node('n1', leads),
@@ -61,7 +61,7 @@ describe('the status of a region', () => {
     ]);
   });
 
-  it('warns of wiping a node while a log replica stands for a copy', () => {
+  it('warns against wiping a node while a log replica substitutes for a storage replica', () => {
     const standIn = { epoch: 2, storage: ['n1-1', 'n2-1'] };
     const groups = [{ ...leads.groups[0], ...standIn }];
     const status = regionStatus(region, [node('n1', { groups }), undefined, undefined, undefined]);
@@ -102,7 +102,7 @@ describe('the status of a region', () => {
     expect(warnings({ ...crowded, nodes }, 'n1', 'n2', 'n3')).toEqual(blocked);
   });
 
-  it('of nodes that say less, or nothing, is told all the same', () => {
+  it('is still shown if nodes report few fields or do not respond', () => {
     const status = regionStatus(region, [node('n1', leads), node('n2', {}), undefined, undefined]);
     expect(status.nodes.map(({ up, reasons }) => [up, reasons])).toEqual([
       [true, []],
@@ -118,7 +118,7 @@ describe('the status of a region', () => {
     expect(statusText(status)).toContain('n1 leader, n2 follower, n3 down\n');
   });
 
-  it('says who leads the parts of tables, and what the metadata service knows', () => {
+  it('shows the leaders of each table’s partitions, and the state of the metadata service', () => {
     const parts = ['', 'M'].map((from, i) => ({ from, group: i + 1 }));
     const split = [
       { group: 1, from: '', until: 'F', generation: 2 },

@@ -1,4 +1,4 @@
-/** When groups may split: see test/api/splits.test.ts for what becomes of them. */
+/** Tests when groups may split. test/api/splits.test.ts tests the splits themselves. */
 import { expect, it } from 'vitest';
 import { whyNone } from '../../../src/services/control/splitter.ts';
 import type { NodeStatus } from '../../../src/services/node/status/nodeStatus.ts';
@@ -6,7 +6,7 @@ import type { NodeStatus } from '../../../src/services/node/status/nodeStatus.ts
 const terms = { splits: true } as NonNullable<NodeStatus['terms']>;
 const up = { node: 'n1', mode: 'up', terms } as const;
 
-it('splits no group while a node would take the items of a child for its own, or bear none', () => {
+it('splits no group while a node does not support splits or has a damaged log', () => {
   expect(whyNone([up, undefined, { ...up, node: 'n2' }])).toBeUndefined();
   expect(whyNone([up, { node: 'n2', mode: 'up' }])).toContain('n2 cannot split groups');
   const damaged = { ...up, node: 'n3', mode: 'quarantined' } as const;

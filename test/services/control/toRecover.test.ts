@@ -1,4 +1,7 @@
-/** Which groups an operator is to recover, and how, by what the nodes say. */
+/**
+ * Tests which groups need a forced recovery, and how to recover them, given the statuses of the
+ * nodes.
+ */
 import { expect, it } from 'vitest';
 import { toRecover } from '../../../src/services/control/toRecover.ts';
 import type { GroupStatus, NodeStatus } from '../../../src/services/node/status/nodeStatus.ts';
@@ -9,7 +12,10 @@ const region = { ...threeNodes({ leaseMs: 1_000, driftMs: 10, inMemory: false },
 const [parent, child] = [placedAfter + 1, placedAfter + 2];
 const members = ['n1-a', 'n2-a', 'n3-a'];
 
-/** Of each group whether its replica on the node is sure, in doubt, or has been so for long. */
+/**
+ * Builds a node's status. For each group, its replica is healthy (`sure`), in doubt (`doubtful`),
+ * or has been in doubt for too long (`overdue`).
+ */
 function node(id: string, held: Record<number, 'sure' | 'doubtful' | 'overdue'>): NodeStatus {
   const those = (...kinds: string[]): number[] =>
     Object.entries(held).flatMap(([group, kind]) => (kinds.includes(kind) ? Number(group) : []));
@@ -49,21 +55,21 @@ it.each([
   ['sure', 'doubtful'],
   ['sure', 'overdue'],
   ['overdue', 'overdue'],
-] as const)('gives up the third where two are %s and %s', (first, second) => {
+] as const)('abandons the third member if the other two are %s and %s', (first, second) => {
   const left = [node('n1', { [parent]: first }), node('n2', { [parent]: second })];
   const found = (silent: string[]) => ({ ...nothing, waiting: [{ ...without, silent }] });
   expect(toRecover(region, [...left, undefined])).toEqual(found(['n3']));
   expect(toRecover(region, [...left, node('n3', {})])).toEqual(found([]));
 });
 
-it('leaves alone what can elect a leader', () => {
+it('leaves alone a group that can elect a leader', () => {
   const [n1, n2] = [node('n1', { [parent]: 'sure' }), node('n2', { [parent]: 'sure' })];
   expect(toRecover(region, [n1, n2, undefined])).toEqual(nothing);
   const inDoubt = ['n2', 'n3'].map((id) => node(id, { [parent]: 'doubtful' }));
   expect(toRecover(region, [n1, ...inDoubt])).toEqual(nothing);
 });
 
-it('forces no group of which a member may wait for one in doubt', () => {
+it('does not force a group whose member may be waiting for a parent that is in doubt', () => {
   const n1 = node('n1', { [parent]: 'sure', [child]: 'sure' });
   const found = toRecover(region, [n1, node('n2', { [parent]: 'overdue' }), node('n3', {})]);
   expect([found.plans, found.waiting.length]).toEqual([[], 1]);
@@ -75,9 +81,9 @@ const ballot = (round: number) => ({ logBallot: { epoch: 1, round, replica: `n${
 
 it.each([
   ['of a later leader', { log: 9, ...ballot(1) }, { log: 6, ...ballot(2) }],
-  ['that is longer, of one leader', { log: 6, ...ballot(2) }, { log: 7, commit: 4, ...ballot(2) }],
-  ['with more chosen, where one tells no ballot', { log: 9, ...ballot(1) }, { log: 6, commit: 6 }],
-])('goes on from the log %s', (_, worse, better) => {
+  ['that is longer, if both have the same leader', { log: 6, ...ballot(2) }, { log: 7, commit: 4, ...ballot(2) }],
+  ['with more chosen slots, if one reports no ballot', { log: 9, ...ballot(1) }, { log: 6, commit: 6 }],
+])('continues from the log %s', (_, worse, better) => {
   const left = [worse, better].map((log, i) => {
     const { groups, ...about } = node(`n${i + 1}`, { [parent]: 'sure' });
     return { ...about, groups: [{ ...groups[0]!, members: five, storage: five, ...log }] };

@@ -1,4 +1,4 @@
-/** The operators' page in a real browser, served by a real door. */
+/** Tests the operators' page in a real browser, served by a real HTTP server. */
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { operatorsPage } from '../../../../src/services/control/page/operatorsPage.ts';
@@ -20,9 +20,9 @@ describe.skipIf(executablePath === undefined)(`the page in a browser (else: ${no
   let door: HttpServer;
   let url: string;
   let page: Page;
-  /** Undefined: the control plane fails. */
+  /** The overview to serve. Undefined makes the control plane fail. */
   let shown: Overview | undefined;
-  /** On the console, and asked of others. */
+  /** Console messages, page errors, and requests to other URLs. */
   let strange: string[] = [];
 
   beforeAll(async () => {
@@ -37,7 +37,7 @@ describe.skipIf(executablePath === undefined)(`the page in a browser (else: ${no
     page.on('request', (request) => request.url() !== url && strange.push(request.url()));
   });
   afterEach(() => {
-    // The browser itself tells of an answer that has failed.
+    // The browser itself logs a failed response.
     expect(strange.filter((text) => !text.includes('status of 503'))).toEqual([]);
     strange = [];
   });
@@ -53,7 +53,7 @@ describe.skipIf(executablePath === undefined)(`the page in a browser (else: ${no
   }
   const texts = (query: string): Promise<string[]> => page.locator(query).allTextContents();
 
-  it('says of an empty region that all is well, and how tables come', async () => {
+  it('shows an empty region as healthy and without tables', async () => {
     await open(overviewOf({ tables: 0 }));
     expect(await texts('h1, .empty b')).toEqual(['Healthy', 'No tables yet']);
     expect(await texts('.zone li b')).toEqual(['n1', 'n2', 'n3', 'l1']);
@@ -74,7 +74,7 @@ describe.skipIf(executablePath === undefined)(`the page in a browser (else: ${no
     ]);
   });
 
-  it('puts trouble first among 100 tables, and fits every screen, light and dark', async () => {
+  it('lists problems first among 100 tables, and fits every screen in light and dark mode', async () => {
     await open(overviewOf({ tables: 100, isBad: true }));
     expect(await page.title()).toBe('4 alarms · shop-eu · triad');
     expect(await texts('#summary .told b')).toEqual(['service', 'table', 'clients', 'canary']);
@@ -96,7 +96,7 @@ describe.skipIf(executablePath === undefined)(`the page in a browser (else: ${no
     expect(await page.evaluate(paper)).not.toBe(light);
   });
 
-  it('follows the region, keeps what is open and typed, and says when it cannot', async () => {
+  it('refreshes, preserves open sections and typed text, and reports a lost connection', async () => {
     await open(overviewOf({ tables: 7 }));
     await page.getByText('orders', { exact: true }).click();
     await page.getByLabel('Find a table').fill('RS');
@@ -110,7 +110,7 @@ describe.skipIf(executablePath === undefined)(`the page in a browser (else: ${no
     expect(await page.locator('input:focus').inputValue()).toBe('RS');
   });
 
-  it('shows all text as text', async () => {
+  it('escapes all text', async () => {
     const odd = `"'><img src=x></title><script>console.log(1)</script>&amp;`;
     const json = JSON.stringify(overviewOf({ tables: 7, isBad: true }));
     const names = /orders|shop-eu|\bn2\b|\bz2\b|no answer/g;
@@ -122,7 +122,7 @@ describe.skipIf(executablePath === undefined)(`the page in a browser (else: ${no
   });
 });
 
-it('the overview is there where heat is not told, and is gathered once for all who look', async () => {
+it('the overview is served without consumption data, and is fetched once for concurrent viewers', async () => {
   const events = new Events();
   const clocks = { rate: 1, stoodStillUs: 0, setUs: 0 };
   const { clock } = new ProcessLife('here', events, new SeededRandom(1), clocks);

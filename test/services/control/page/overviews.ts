@@ -1,4 +1,4 @@
-/** Regions as the operators' page is told of them, made up: empty, busy, and on a bad day. */
+/** Builds synthetic region overviews for the operators' page: empty, busy, and during an outage. */
 import { Availability } from '../../../../src/services/availability/availability.ts';
 import type { AvailabilityStatus } from '../../../../src/services/availability/availability.ts';
 import { addTo, noCounts, wholeService } from '../../../../src/services/availability/counts.ts';
@@ -20,7 +20,7 @@ const still = { cancel: () => undefined };
 
 interface Day {
   readonly tables: number;
-  /** A node is down, and `orders` suffers. */
+  /** A node is down, and requests to `orders` fail. */
   readonly isBad?: boolean;
 }
 
