@@ -1,4 +1,7 @@
-/** Groups that split, as the disk of one of their members sees it: through crashes, each is borne once. */
+/**
+ * Tests splits as seen from the disks of a group's members. Each child replica must be created
+ * exactly once, even across crashes.
+ */
 import { describe, expect, it, vi } from 'vitest';
 import { Hosting } from '../../../src/services/node/hosting/hosting.ts';
 import { NodeStorage } from '../../../src/services/node/disk/nodeStorage.ts';
@@ -25,7 +28,7 @@ const table = '0123456789abcdef';
 const members = ['n1-a', 'n2-a', 'n3-a'];
 const keyOf = (place: string): string => `\0${table}${place.padEnd(22, '-')}`;
 
-/** Soon some writes are forgotten. */
+/** A small deduplication table, so that idempotency tokens are evicted early. */
 const limits = { ...usualLimits, tokens: 16, noteMs: 0 };
 
 const nodes = ['n1', 'n2', 'n3'] as const;
@@ -36,7 +39,7 @@ interface Node {
   readonly storage: NodeStorage;
 }
 
-/** What lasts of a node. */
+/** The state of a node that survives a restart. */
 interface Kept {
   readonly disk: Disk;
   readonly engine: Engine;
@@ -51,11 +54,11 @@ const newNodes = (): Promise<readonly Kept[]> =>
 
 class Running {
   readonly nodes: Node[] = [];
-  /** Nothing comes to this node. */
+  /** All messages to this node are dropped. */
   cutOff: string | undefined;
   #timer: Timer | undefined;
 
-  /** All nodes start, do something, and end. */
+  /** Starts all nodes, runs `work`, and stops them. */
   static async run<T>(kept: readonly Kept[], work: (o: Running) => Promise<T>): Promise<T> {
     const running = new Running();
     for (const [i, each] of kept.entries())
@@ -125,7 +128,7 @@ class Running {
     return (await this.leaderOf(group)).storage.itemsOf(group).get(key);
   }
 
-  /** How many of its members are in doubt. */
+  /** Returns how many members of the group are in doubt. */
   doubtsOf(group: number): number {
     return this.nodes.filter(({ hosting }) => hosting.doubts.replicaOf(group)).length;
   }
@@ -165,20 +168,22 @@ class Running {
 const run = Running.run.bind(Running);
 
 describe('a group that splits', () => {
-  it('has its child on the same disks, which serves at once and after a restart', async () => {
+  it('has its child on the same disks, which serves immediately and after a restart', async () => {
     const kept = await newNodes();
     await run(kept, async (o) => {
       expect(await o.split()).toEqual({ status: 'ok', value: null });
-      // Nobody has written to it: until most members are there none of the parent's may be replaced.
+      // The parent's members may not be replaced until a majority of the child's exist. That must
+      // happen even if no client writes to the child.
       await expect.poll(() => o.isForked(), { timeout: 20_000 }).toBe(true);
       expect(await o.put(child, keyOf('q'), 'q')).toMatchObject({ status: 'ok' });
       const { length } = (await o.leaderOf(child)).replica.state.log;
-      // A retry of a write from before the split is known there.
+      // The child recognizes a retry of a write from before the split.
       expect(await o.put(child, keyOf('m'), 'm')).toMatchObject({ status: 'ok' });
       expect((await o.leaderOf(child)).replica.state.log.length).toBe(length);
     });
     await run(kept, async (o) => {
-      // Others may remember what a leader wrote and has forgotten: it leads under another ballot.
+      // A restarted leader may have lost writes that other members hold, so it must not resume its
+      // old ballot.
       const phases = o.nodes.map(({ hosting }) => hosting.replicas.get(child)?.state.phase);
       expect(phases).toEqual(['follower', 'follower', 'follower']);
       expect(await o.put(child, keyOf('r'), 'r')).toMatchObject({ status: 'ok' });
@@ -191,7 +196,7 @@ describe('a group that splits', () => {
     });
   });
 
-  it('has the tokens of all writes in its child where a member hears of it with the next epoch', async () => {
+  it('gives its child all idempotency tokens at a member that learns of the split with the next epoch', async () => {
     await run(await newNodes(), async (o) => {
       await o.begin();
       const leader = await o.leaderOf(parent);
@@ -212,7 +217,7 @@ describe('a group that splits', () => {
     });
   });
 
-  it('has a child that takes a call made before it, though older ones are forgotten', async () => {
+  it('has a child that accepts a request from before the split, although older tokens were evicted', async () => {
     await run(await newNodes(), async (o) => {
       await o.begin();
       for (let i = 0; i < limits.tokens; i += 1) await o.put(parent, keyOf('b'), `${i}`);
@@ -224,7 +229,7 @@ describe('a group that splits', () => {
     });
   });
 
-  it('splits again after all nodes lost their items, under what the child wrote since', async () => {
+  it('repeats the split after all nodes lost their items, and keeps the child’s later writes', async () => {
     const before = await newNodes();
     await run(before, async (o) => {
       await o.split();
@@ -243,7 +248,7 @@ describe('a group that splits', () => {
     });
   });
 
-  it('splits again with its children after all nodes lost their items', async () => {
+  it('repeats its own split and its child’s after all nodes lost their items', async () => {
     const before = await newNodes();
     await run(before, async (o) => {
       await o.split();
@@ -261,7 +266,7 @@ describe('a group that splits', () => {
     });
   });
 
-  it('splits again after all nodes lost their items, and the ends of their logs', async () => {
+  it('repeats the split after all nodes lost their items and the tails of their logs', async () => {
     const before = await newNodes();
     await run(before, async (o) => {
       await o.split();
@@ -271,7 +276,8 @@ describe('a group that splits', () => {
     for (const { disk } of before) await tear(disk);
     const after = (await newNodes()).map(({ engine }, i) => ({ disk: before[i]!.disk, engine }));
     await run(after, async (o) => {
-      // The child is in quarantine and has no replica yet: nobody may have it given up.
+      // The child is quarantined and has no replica yet. It must not be reported as damaged
+      // remains, which the control plane would discard.
       const left = o.nodes.map(({ storage, hosting }) => [
         storage.quarantined.includes(child),
         hosting.replicas.has(child) || hosting.doubts.replicaOf(child) !== undefined,
@@ -286,7 +292,7 @@ describe('a group that splits', () => {
   });
 
   it.each([1, 2, 3])(
-    'has its child where logs of %i nodes lost their ends before',
+    'creates its child after the logs of %i nodes have lost their tails',
     async (torn) => {
       const kept = await newNodes();
       await run(kept, (o) => o.begin());
@@ -300,7 +306,7 @@ describe('a group that splits', () => {
     },
   );
 
-  it('keeps its members while the child is in doubt where it is led, and has chosen nothing', async () => {
+  it('keeps its members while the child is in doubt on the leader’s node and has chosen nothing', async () => {
     const kept = await newNodes();
     await run(kept, (o) => o.begin());
     for (const { disk } of kept) await tear(disk);
@@ -316,7 +322,7 @@ describe('a group that splits', () => {
     });
   });
 
-  it('refuses where a member has ceased to hold items while the leader read its fences', async () => {
+  it('rejects the split if a member stopped storing items while the leader read the snapshot', async () => {
     await run(await newNodes(), async (o) => {
       await o.begin();
       const { id, replica, storage } = await o.leaderOf(parent);
@@ -337,7 +343,7 @@ describe('a group that splits', () => {
     });
   });
 
-  it('leaves its upper items to nobody where the child was dropped before it came', async () => {
+  it('discards the upper half of its items if the child was dropped before it was created', async () => {
     const kept = await newNodes();
     await run(kept, async (o) => {
       for (const { hosting } of o.nodes) expect(await hosting.drop(child)).toBe(true);

@@ -1,4 +1,4 @@
-/** Which format a write needs before it is taken. */
+/** Tests which data format a write requires before a node accepts it. */
 import { expect, it } from 'vitest';
 import { changeText } from '../../../src/item/change.ts';
 import type { Indexing } from '../../../src/item/indexes.ts';
@@ -7,7 +7,7 @@ import { stepsText } from '../../../src/services/transactions/steps.ts';
 
 const plain: Indexing = { key: 'k', end: '', local: [], global: [], marks: '', atMs: 0 };
 const streaming = { records: 'r', view: 'KEYS_ONLY', keys: [], since: 0 } as const;
-/** An item that reads like a change of a table with a stream. */
+/** An item whose text resembles a change to a table with a stream. */
 const item = new Map([['a', { type: 'S', value: '{"indexing":{"stream"' } as const]]);
 
 it.each([
@@ -15,7 +15,7 @@ it.each([
   [plain, 'secondary indexes', 'transactions'],
   [{ stream: streaming, ...plain }, 'streams', 'streams'],
   [{ destination: streaming, ...plain }, 'Kinesis destinations', 'Kinesis destinations'],
-] as const)('goes by its table, alone and in a transaction: %#', (indexing, alone, together) => {
+] as const)('derives the required format from the table, for a single write and in a transaction: %#', (indexing, alone, together) => {
   const change = changeText({ kind: 'put', item, values: new Map(), indexing });
   const step = JSON.stringify({ is: 'prepare', shape: { version: 0, indexing }, change });
   expect([change, stepsText([step])].map(formatOfChange)).toEqual([alone, together]);

@@ -1,4 +1,7 @@
-/** The archive of a child begins with its items, and never with the nothing that a retired replica leaves. */
+/**
+ * The archive of a child group starts with a snapshot of its items, and never with the empty store
+ * that a retired replica leaves behind.
+ */
 import { expect, it, vi } from 'vitest';
 import { childBegins } from '../../../src/services/node/archiving/childArchive.ts';
 import { Archive } from '../../../src/storage/archive/archive.ts';
@@ -7,7 +10,7 @@ import { memoryEngine } from '../../../src/storage/items/itemEngine.ts';
 import { ItemStore } from '../../../src/storage/items/itemStore.ts';
 import { memoryDisk } from '../../../src/world/memoryDisk.ts';
 
-it('does not begin where the items leave while the archive is asked', async () => {
+it('writes no base snapshot if the items are removed while the archive is being queried', async () => {
   const [group, base] = [7, 5];
   const store = await ItemStore.open(await memoryEngine(), { pendingBytesMax: 1 << 20 });
   store.apply(group, { first: 1, last: base, writes: [{ key: 'k', value: 'v' }] });

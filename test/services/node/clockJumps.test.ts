@@ -1,4 +1,7 @@
-/** Two clocks of a machine: when they disagree so much that a lease may be over. */
+/**
+ * Tests the detection of jumps between a machine's monotonic and wall clocks that are large enough
+ * for a lease to have expired.
+ */
 import { describe, expect, it } from 'vitest';
 import { ClockJumps } from '../../../src/services/node/clockJumps.ts';
 
@@ -19,26 +22,26 @@ function clocks() {
   return { at, jumps, pass };
 }
 
-describe('clocks that disagree', () => {
-  it('are told of once, whichever of them went ahead', () => {
+describe('clock jumps', () => {
+  it('are reported once, whichever clock jumped ahead', () => {
     const { pass } = clocks();
     expect([pass(100), pass(10, 3_010), pass(10)]).toEqual([false, true, false]);
     expect([pass(10, -3_600_000), pass(10)]).toEqual([true, false]);
   });
 
-  it('are told of where many short jumps make a long one within a lease', () => {
+  it('are reported if many short jumps add up to a long one within a lease', () => {
     const { pass } = clocks();
     const seen = Array.from({ length: 6 }, () => pass(100, 115));
     expect(seen).toContain(true);
   });
 
-  it('may drift apart by and by', () => {
+  it('are not reported for gradual drift', () => {
     const { pass } = clocks();
     const seen = Array.from({ length: 1_000 }, (_, i) => pass(100, i % 10 === 0 ? 101 : 100));
     expect(seen).not.toContain(true);
   });
 
-  it('count what passed unnoticed, and never go back', () => {
+  it('count toward the elapsed time, which never decreases', () => {
     const { jumps, pass } = clocks();
     const before = jumps.passedMs;
     pass(10, 3_010);
@@ -46,12 +49,12 @@ describe('clocks that disagree', () => {
     expect(jumps.passedMs - before).toBe(3_020);
   });
 
-  it('are read again by a process that was held up between two readings', () => {
+  it('are not reported if the process was paused between reading the two clocks', () => {
     const at = { nowMs: 0, readings: 0 };
     const heldUpMs = 500;
     const jumps = new ClockJumps({
       ...{ leaseMs, driftMs },
-      // Each look is held up once, after its first reading of this clock.
+      // Each check is paused once, after its first reading of this clock.
       nowMs: () => (at.readings++ % 3 === 1 ? (at.nowMs += heldUpMs) : at.nowMs),
       wallMs: () => at.nowMs,
     });

@@ -1,4 +1,4 @@
-/** A node whose item store has a table that cannot be read through: it still gets its replicas anew. */
+/** A node whose item store has an unreadable LevelDB table can still have its replicas rebuilt. */
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -25,12 +25,12 @@ beforeEach(async () => {
   });
   items.apply(1, { first: 1, last: 1, writes });
   await items.close();
-  // What is in the journal becomes a table.
+  // Reopening the store turns its journal into a table.
   await (await diskEngine(disk, folder)).close();
 });
 afterEach(() => rm(root, { recursive: true }));
 
-/** Items in the middle of the table cannot be read; what is known of the groups can be. */
+/** Makes items in the middle of the table unreadable, but leaves the groups' metadata intact. */
 async function damageOneBlock(): Promise<void> {
   const table = (await readdir(folder)).find((name) => name.endsWith('.ldb'))!;
   const bytes = await readFile(join(folder, table));
@@ -43,7 +43,7 @@ async function damageOneBlock(): Promise<void> {
 const kept = async (): Promise<string[]> =>
   (await readdir(root)).filter((name) => /^items(\.|$)/.test(name));
 
-it('ends where a group cannot be removed, and begins another store at its next start', async () => {
+it('stops if a group cannot be removed, and creates a new store at its next start', async () => {
   const failures: Error[] = [];
   const open = async (options?: Partial<NodeStorageOptions>): Promise<NodeStorage> =>
     NodeStorage.open({
@@ -71,7 +71,7 @@ it('ends where a group cannot be removed, and begins another store at its next s
 });
 
 it.each([false, true])(
-  'gives no page that lacks a damaged block (reversed: %s)',
+  'returns no page that skips a damaged block (reversed: %s)',
   async (isReverse) => {
     await damageOneBlock();
     const engine = await diskEngine(await realDisk(root), folder);

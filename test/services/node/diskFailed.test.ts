@@ -1,4 +1,4 @@
-/** What the end of a node means for whoever starts it again. */
+/** Tests how a node's fatal error is classified for the operator who restarts it. */
 import { expect, it } from 'vitest';
 import {
   DiskFailed,
@@ -16,7 +16,7 @@ import { memoryDisk } from '../../../src/world/memoryDisk.ts';
 
 const entry = { group: 1, kind: 1, body: Buffer.from('x'), sum: checksum(Buffer.from('x')) };
 
-/** How a log ends whose disk opens no more files, and why. */
+/** Returns the error with which a log stops when opening a file fails with `code`. */
 async function endedBy(code: string): Promise<Error> {
   const disk = memoryDisk();
   let isShort = false;
@@ -33,7 +33,7 @@ async function endedBy(code: string): Promise<Error> {
   );
 }
 
-it('is the limit of open files where that was reached, and the disk is not blamed', async () => {
+it('blames the limit on open files if that was reached, and not the disk', async () => {
   const end = endOf('/data/n1', await endedBy('EMFILE'));
   expect(end).toBeInstanceOf(FilesShort);
   expect(end.message).toMatch(/ulimit -n.*restart.*EMFILE/);
@@ -43,7 +43,7 @@ it('is the limit of open files where that was reached, and the disk is not blame
   );
 });
 
-it('is the item store where that takes no writes for damage: the node may start again', async () => {
+it('blames the item store if it rejects writes because of damage, so the node may restart', async () => {
   const engine = await memoryEngine();
   const write = () => Promise.reject(new Error('Corruption: bad block contents'));
   const batch = () => ({ put: () => undefined, length: 0, write });
@@ -54,7 +54,7 @@ it('is the item store where that takes no writes for damage: the node may start 
   expect(endOf('/data/n1', error as Error)).toBeInstanceOf(ItemsSetAside);
 });
 
-it('is the disk for anything else', async () => {
+it('blames the disk for any other error', async () => {
   const end = endOf('/data/n1', await endedBy('EIO'));
   expect(end).toBeInstanceOf(DiskFailed);
   expect(end.message).toContain('Replace the disk or wipe /data/n1');

@@ -1,4 +1,4 @@
-/** A node whose disk stands still: it takes no more than its log can hold, and lives on. */
+/** A node whose disk stalls accepts no more entries than its log can queue, and keeps running. */
 import { expect, it, vi } from 'vitest';
 import { connect } from '../../../src/services/requests/client.ts';
 import { freePorts } from '../../../src/services/local/freePorts.ts';
@@ -10,10 +10,10 @@ import type { Disk } from '../../../src/world/disk.ts';
 import { memoryDisk } from '../../../src/world/memoryDisk.ts';
 import { realWire } from '../../../src/world/wire.ts';
 
-/** More than the log takes at once, with BISIM_LONG=1. */
+/** With BISIM_LONG=1, this exceeds the number of appends that the log can queue. */
 const writes = process.env['BISIM_LONG'] === '1' ? pendingMax + 1_000 : 4_000;
 
-/** A disk in memory whose fsyncs wait while it stands still. */
+/** An in-memory disk whose fsyncs block while it is halted. */
 function haltingDisk(): Disk & { halt(): void; release(): void } {
   const disk = memoryDisk();
   let still: Promise<void> | undefined;
@@ -44,7 +44,7 @@ function haltingDisk(): Disk & { halt(): void; release(): void } {
   };
 }
 
-it('takes no more as a follower than its log can hold, and has it all when the disk goes on', async () => {
+it('accepts no more as a follower than its log can queue, and catches up when the disk resumes', async () => {
   const host = '127.0.0.1';
   const ids = ['n1', 'n2', 'n3'];
   const ports = await freePorts(2 * ids.length, host);

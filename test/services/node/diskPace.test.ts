@@ -1,11 +1,14 @@
-/** When a node takes its disk for slow, and when no longer. */
+/** Tests when a node considers its disk slow, and when it considers it fast again. */
 import { describe, expect, it } from 'vitest';
 import { DiskPace, restMs, slowMs } from '../../../src/services/node/disk/diskPace.ts';
 
 const lookMs = 100;
 const holdBackMs = 2_000;
 
-/** A disk whose fsyncs take so long each, for so long; how often it became slow. */
+/**
+ * Simulates back-to-back fsyncs of `fsyncMs` each for `forMs`. Returns how often the disk became
+ * slow.
+ */
 function run(pace: DiskPace, o: { fromMs: number; forMs: number; fsyncMs: number }): number {
   let became = 0;
   let endsMs = -1;
@@ -26,7 +29,7 @@ function run(pace: DiskPace, o: { fromMs: number; forMs: number; fsyncMs: number
 }
 
 describe('a disk', () => {
-  it('is slow once while its fsyncs take long, and holds back for what an election takes', () => {
+  it('becomes slow once during long fsyncs, and delays campaigns by the length of an election', () => {
     const pace = new DiskPace({ lookMs, holdBackMs });
     expect(run(pace, { fromMs: 0, forMs: 5_000, fsyncMs: 20 })).toBe(0);
     expect([pace.slow, pace.holdBackMs]).toEqual([false, 0]);
@@ -34,7 +37,7 @@ describe('a disk', () => {
     expect([pace.slow, pace.holdBackMs]).toEqual([true, 3 * (slowMs + 300)]);
   });
 
-  it('is fast again only after it was fast for a while', () => {
+  it('is fast again only after it has been fast for a while', () => {
     const pace = new DiskPace({ lookMs, holdBackMs });
     run(pace, { fromMs: 0, forMs: 3_000, fsyncMs: 1_000 });
     run(pace, { fromMs: 3_000, forMs: restMs - 1_000, fsyncMs: 20 });
@@ -50,12 +53,12 @@ describe('a disk', () => {
     expect(becameSlow.indexOf(true)).toBe(20);
   });
 
-  it('is not slow where the process itself got no time, nor where nothing is written', () => {
+  it('is not slow if the process was starved of CPU, or if nothing is written', () => {
     const pace = new DiskPace({ lookMs, holdBackMs });
     pace.look(0);
     pace.append();
     pace.look(100);
-    // The next look comes seconds late, and before the finished fsync is told.
+    // The next check runs seconds late, before the completed fsync has been reported.
     expect(pace.look(9_000)).toBe(false);
     pace.kept();
     for (let nowMs = 9_100; nowMs < 20_000; nowMs += lookMs) expect(pace.look(nowMs)).toBe(false);

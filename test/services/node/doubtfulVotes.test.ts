@@ -1,4 +1,7 @@
-/** Which promises a candidate counts that holds some back: all of them, the best log first. */
+/**
+ * A candidate holds back the promises of replicas in doubt until all members have promised. It must
+ * then count all of them, starting with the best log.
+ */
 import { expect, it, vi } from 'vitest';
 import { CommandLog, noop } from '../../../src/protocol/replication/commandLog.ts';
 import { receivePromise } from '../../../src/protocol/replication/election.ts';
@@ -11,7 +14,7 @@ import type { Replica } from '../../../src/services/replica/replica.ts';
 const ballotOf = (round: number, replica: string) => ({ epoch: 1, round, replica });
 const ballot = ballotOf(5, 'c');
 
-/** Of a replica what the votes are about: it stands for election, and knows one slot to be chosen. */
+/** A minimal replica that only counts votes. It is campaigning, and knows one slot to be chosen. */
 function candidate(members: readonly string[]): {
   readonly replica: Replica;
   readonly state: () => State;
@@ -32,16 +35,16 @@ function candidate(members: readonly string[]): {
   return { replica: replica as unknown as Replica, state: () => state };
 }
 
-/** Two slots after `start`, in the log of that round. */
+/** Builds a promise with two entries after `start`, from a log of the given round. */
 const promise = (from: string, round: number, start: number): PromiseMessage => ({
   ...{ type: 'promise', ballot, from, logBallot: ballotOf(round, 'a') },
   ...{ start, entries: [noop, noop], grants: [] },
 });
 
 it.each([
-  ['leads with the best log of all', 1, 'leader', 4],
+  ['wins with the best log of all members', 1, 'leader', 4],
   [
-    'does not lead without it, where it leaves out more than is known to be chosen',
+    'does not win if the best promise omits slots that it does not know to be chosen',
     2,
     'candidate',
     2,
@@ -60,7 +63,7 @@ it.each([
   expect(trusted).toHaveBeenCalledTimes(phase === 'leader' ? 1 : 0);
 });
 
-it('one that is not in doubt counts them too where the last promise is like any other', () => {
+it('a candidate that is not in doubt counts the held promises once a normal promise completes them', () => {
   const { replica, state } = candidate(['a', 'b', 'c', 'd', 'e']);
   const doubts = new Doubts({
     ...{ replicas: new Map([[1, replica]]), send: () => undefined, nodeOf: (_group, id) => id },
@@ -74,8 +77,8 @@ it('one that is not in doubt counts them too where the last promise is like any 
 
 it.each([
   ['is not waited for', false, 'leader'],
-  ['is waited for again once it is heard', true, 'candidate'],
-])('a member that was given up %s', (_, isHeard, phase) => {
+  ['is waited for again once it sends a message', true, 'candidate'],
+])('a member that was declared lost %s', (_, isHeard, phase) => {
   const { replica, state } = candidate(['a', 'b', 'c']);
   const doubts = new Doubts({
     replicas: new Map([[1, replica]]),

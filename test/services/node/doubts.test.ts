@@ -1,4 +1,7 @@
-/** Groups whose members' logs lack their ends: none of them knows whether what is missing was durable. */
+/**
+ * Tests groups whose members' logs have torn tails. Such a member is "in doubt": it cannot know
+ * whether the missing records had been durable.
+ */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { nodeHealth } from '../../../src/services/node/status/nodeHealth.ts';
 import type { RecordHeader } from '../../../src/storage/log/record.ts';
@@ -8,7 +11,7 @@ import { tear } from './tear.ts';
 const leaseMs = 1_000;
 const nothing = Promise.resolve();
 
-describe('a group whose logs lack their ends', () => {
+describe('a group whose logs have torn tails', () => {
   let region: SteppedRegion;
   beforeEach(async () => {
     region = await SteppedRegion.start(2, leaseMs);
@@ -31,7 +34,7 @@ describe('a group whose logs lack their ends', () => {
     ['all', ['n1', 'n2', 'n3']],
     ['two', ['n1', 'n3']],
     ['one', ['n2']],
-  ])('serves again where %s do, and nobody is in doubt any more', async (_, torn) => {
+  ])('serves again with %s of them torn, and then has no member in doubt', async (_, torn) => {
     await region.restartAll(leaseMs, async (disk, node) => {
       if (torn.includes(node)) await tear(disk);
     });
@@ -44,14 +47,14 @@ describe('a group whose logs lack their ends', () => {
     expect(await read()).toBe('v');
   });
 
-  it('waits for the third where two do and that one is away', async () => {
+  it('waits for the third member if two logs are torn and that member is unreachable', async () => {
     await region.restartAll(leaseMs, async (disk, node) => {
       if (node !== 'n2') await tear(disk);
     });
     region.cut('n2');
     await region.pass(10_000);
     expect(region.serving(1)).toEqual([]);
-    // What is in doubt is so after another start, too.
+    // A replica stays in doubt across another restart.
     await region.restartAll(leaseMs, () => nothing);
     await region.pass(10_000);
     expect([region.serving(1), doubtful()]).toEqual([[], [2, 0, 2]]);
@@ -63,7 +66,7 @@ describe('a group whose logs lack their ends', () => {
   it.each([
     ['both', ['n1', 'n3']],
     ['one', ['n3']],
-  ])('goes on with two where %s of them do, once the third is given up', async (_, torn) => {
+  ])('continues with two members, %s of them torn, once the third is declared lost', async (_, torn) => {
     await region.restartAll(leaseMs, (disk, node) => (torn.includes(node) ? tear(disk) : nothing));
     region.cut('n2');
     await region.pass(20_000);
@@ -82,7 +85,7 @@ describe('a group whose logs lack their ends', () => {
     expect([region.serving(1).length, region.serving(2).length]).toEqual([1, 0]);
   });
 
-  it('counts on one that was made a member before it had heard of that', async () => {
+  it('counts a replica that became a member before it learned of that', async () => {
     const hostingOf = (node: string) => region.nodes.get(node)!.hosting!;
     const { members } = region.replicasOf(1)[0]!.state.group;
     await hostingOf('n3').retire(1, members[2]!, 1);
@@ -104,7 +107,7 @@ describe('a group whose logs lack their ends', () => {
   it.each([
     ['soon', 5_000, 2],
     ['late', 20_000, 0],
-  ])('takes back one that comes back %s to a group that is led', async (_, awayMs, waiting) => {
+  ])('takes back a member in doubt that returns %s to a group with a leader', async (_, awayMs, waiting) => {
     await region.restartAll(leaseMs, (disk, node) => (node === 'n3' ? tear(disk) : nothing));
     region.cut('n3');
     await region.pass(awayMs);
@@ -115,7 +118,7 @@ describe('a group whose logs lack their ends', () => {
     expect(region.replicasOf(1)[2]?.state.epoch).toBe(1);
   });
 
-  it('builds none in the place of a member that waits, for whoever has looked long ago', async () => {
+  it('does not replace a waiting member in doubt because of a stale build request', async () => {
     await region.restartAll(leaseMs, (disk) => tear(disk));
     const { hosting } = region.nodes.get('n3')!;
     const member = hosting!.doubts.replicaOf(1);
@@ -124,7 +127,7 @@ describe('a group whose logs lack their ends', () => {
     expect([hosting!.replicas.get(1) === member, await read()]).toEqual([true, 'v']);
   });
 
-  it('ends one that its group goes on without, and its log takes part again', async () => {
+  it('retires a member in doubt on request, and no longer reports its log as damaged', async () => {
     await region.restartAll(leaseMs, (disk, node) => (node === 'n3' ? tear(disk) : nothing));
     const { hosting } = region.nodes.get('n3')!;
     const { id } = hosting!.doubts.replicaOf(1)!.state.group;
@@ -132,7 +135,7 @@ describe('a group whose logs lack their ends', () => {
     expect([hosting!.doubts.replicaOf(1), hosting!.damagedGroups]).toEqual([undefined, []]);
   });
 
-  it('trusts nothing of a log that has lost what was durable for certain', async () => {
+  it('trusts nothing in a log that has lost a record known to be durable', async () => {
     const isDurable = (one: RecordHeader, last: RecordHeader): boolean =>
       one.group === 1 && one.position <= last.through;
     await region.restartAll(leaseMs, (disk, node) =>

@@ -1,4 +1,7 @@
-/** A child goes on from a copy that ends before its archive begins. */
+/**
+ * Tests forced recovery of a child group from a replica whose log ends before the child's archive
+ * starts.
+ */
 import { expect, it } from 'vitest';
 import { CommandLog, noop } from '../../../src/protocol/replication/commandLog.ts';
 import type { Command } from '../../../src/protocol/replication/commandLog.ts';
@@ -20,7 +23,11 @@ const op = { kind: 'force', epoch: 1, members: [], storage: [], lost: [] } as co
 
 async function* noItems(): AsyncGenerator<never> {}
 
-/** What is taken for chosen after the split, or why nothing is. `own`: in its log, and not known to be chosen. */
+/**
+ * Forces a recovery, and returns the commands after the split that it treats as chosen, or the
+ * reason why it refuses. The archive has a snapshot at `snapshotSlot`, followed by
+ * `archivedCommands`. `unchosen` is in the replica's log, but not known to be chosen.
+ */
 async function goneOn(born: number, listed: readonly Command[], own: readonly Command[] = []) {
   const archive = new Archive(diskStore(new SimulatedDisk()));
   await archive.own(owner);
@@ -39,14 +46,14 @@ async function goneOn(born: number, listed: readonly Command[], own: readonly Co
   return taken ?? value;
 }
 
-it('takes what is archived after the first slot of a child, which changes no item', async () => {
+it('uses the archived commands after a child’s first slot, which changes no item', async () => {
   const [begins, next] = [write('begins'), write('next')];
   expect(await goneOn(base + 1, [next])).toMatchObject({ after: base, commands: [noop, next] });
   expect(await goneOn(base + 1, [next], [begins])).toMatchObject({ commands: [begins, next] });
   expect(await goneOn(base + 1, [])).toEqual({ after: base, commands: [noop] });
 });
 
-it('names the way out where a snapshot alone has what the copy lacks', async () => {
+it('suggests a restore if only a snapshot has what the replica lacks', async () => {
   for (const listed of [[], [write('next')]])
     expect(await goneOn(base + 2, listed)).toContain('triad restore --to');
 });

@@ -1,4 +1,7 @@
-/** Two disks of three are full: what is there can be read, and who writes is told of the disks. */
+/**
+ * When two of three disks are full, reads still succeed, and writes fail with an error that names
+ * the full disks.
+ */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { Unavailable } from '../../../src/services/requests/client.ts';
 import type { Client } from '../../../src/services/requests/client.ts';
@@ -26,14 +29,14 @@ async function outcomeOf<T>(work: Promise<T>): Promise<T | Error> {
   return outcome;
 }
 
-/** Its disk is full from now on, and it has noticed. */
+/** Fills the node's disk, and writes once so that the node notices. */
 async function fill(node: string): Promise<void> {
   region.full.add(node);
   await outcomeOf(client.put('last', node));
   expect(region.nodes.get(node)!.mode).toBe('readOnly');
 }
 
-it('reads go on, writes fail with the reason, and come back with a disk', async () => {
+it('reads continue, writes fail with the reason, and writes resume once a disk has space', async () => {
   expect(await outcomeOf(client.put('k', 'v'))).toBeUndefined();
   const [leader = ''] = region.serving(1);
   const [other = '', third = ''] = ['n1', 'n2', 'n3'].filter((node) => node !== leader);
@@ -56,7 +59,7 @@ it('reads go on, writes fail with the reason, and come back with a disk', async 
   expect(region.nodes.get(third)!.mode).toBe('up');
 });
 
-it('a leader whose disk alone is full hands over', async () => {
+it('a leader hands over if only its own disk is full', async () => {
   const [leader = ''] = region.serving(1);
   await fill(leader);
   await region.pass(2 * leaseMs);

@@ -1,4 +1,4 @@
-/** Which groups are to split for what is asked of them. */
+/** Tests which groups should split because of their request load. */
 import { expect, it } from 'vitest';
 import { SimulatedClock } from '../../../bench/lessons/simulatedClock.ts';
 import { loadOf } from '../../../src/services/node/serving/groupLoad.ts';
@@ -11,22 +11,22 @@ const placesOf = (keys: number): string[] =>
   Array.from({ length: 256 }, (_, i) => placeOfKey(partitionPrefix('a'.repeat(16), `${i % keys}`)));
 const heat = { read: 0, write: 900, throttled: 0, places: placesOf(100) };
 
-it('tells of a group that serves nearly all it may where half of its requests are', () => {
+it('reports the median key hash of a group that is close to its throughput limit', () => {
   const { hot = '' } = loadOf(size, heat);
   const before = heat.places.filter((place) => place < hot).length;
   expect(Math.abs(before / 256 - 1 / 2)).toBeLessThan(0.05);
 });
 
 it.each([
-  ['that has much room left', { ...heat, write: 100 }],
+  ['that is far below its limit', { ...heat, write: 100 }],
   ['with one hot item', { ...heat, places: placesOf(1) }],
-  ['that is read one key after the other', { ...heat, places: placesOf(256).sort() }],
-  ['that nobody asks', undefined],
-])('leaves a group as it is %s', (_, asked) => {
+  ['that is scanned sequentially', { ...heat, places: placesOf(256).sort() }],
+  ['that receives no requests', undefined],
+])('does not split a group %s', (_, asked) => {
   expect(loadOf(size, asked)).toEqual(size);
 });
 
-it('takes no place that the group has given away since it was asked for', () => {
+it('ignores key hashes that the group has since split off', () => {
   const { hot = '' } = loadOf(size, heat, { from: '', until: 'F' });
   expect([hot > '', hot < 'F']).toEqual([true, true]);
 });
@@ -36,7 +36,7 @@ it.each([
   [true, 400, false],
   [false, 600, false],
 ])(
-  'counts for all three copies what its leader serves of eventual reads: %s, %i a second',
+  'counts a leader’s eventual reads for all three replicas: eventual %s, %i units per second',
   async (isEventual, units, isHot) => {
     const clock = new SimulatedClock();
     const admission = new NodeAdmission({

@@ -1,4 +1,7 @@
-/** Which replicas a node holds: as its log says, and with nothing in its log none. */
+/**
+ * Tests which replicas a node hosts. Its log determines them, so a node with an empty log hosts
+ * none.
+ */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -30,7 +33,7 @@ function open(disk: Disk, itemsFolder?: string): Promise<NodeStorage> {
   });
 }
 
-/** A node n1 starts on a disk, does something, and ends. */
+/** Starts node n1 on a disk, runs `work`, and stops the node. */
 async function run<T>(
   disk: Disk,
   fresh: boolean,
@@ -51,7 +54,7 @@ const held = ({ replicas }: Hosting): unknown =>
   [...replicas].map(([group, { state }]) => [group, state.group.id, state.epoch]);
 
 describe('a node', () => {
-  it('holds the replicas of its region from the start, and after it none it has not', async () => {
+  it('hosts its configured replicas when the region is new, and later only those in its log', async () => {
     const disk = memoryDisk();
     const first = [
       [1, 'n1-1', 1],
@@ -62,7 +65,7 @@ describe('a node', () => {
     expect(await run(memoryDisk(), false, held)).toEqual([]);
   });
 
-  it('knows a log of the time before epochs for that of its first replica', async () => {
+  it('assigns a log from before epochs existed to its initial replica', async () => {
     const disk = memoryDisk();
     const storage = await open(disk);
     const empty = init({ id: 'n1-1', members: [], storage: [], leaseMs: 0, driftMs: 0 });
@@ -83,7 +86,7 @@ describe('a node', () => {
     }
   });
 
-  it('builds one replica of a group, under a name it never had', async () => {
+  it('builds only one replica of a group, under a new name', async () => {
     const disk = memoryDisk();
     const names = await run(disk, false, (hosting) =>
       Promise.all([hosting.build(1, 'n2'), hosting.build(1, 'n3'), hosting.build(7, 'n3')]),
@@ -94,7 +97,7 @@ describe('a node', () => {
     expect(await run(memoryDisk(), true, (hosting) => hosting.build(1, 'n2'))).toBe(undefined);
   });
 
-  it('knows after a restart what it had kept, but nothing by items that came as a copy', async () => {
+  it('recovers its commit index after a restart, but not from items installed as a snapshot', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'triad-hosting-'));
     const at = { disk: await realDisk(folder), items: join(folder, 'items') };
     const entries = [1, 2, 3].map((i) => {
@@ -138,8 +141,8 @@ describe('a node', () => {
     ]);
   });
 
-  // The log then holds more of the copy than the items do.
-  it('goes on with a copy of the log whose last items a crash took', async () => {
+  // After such a crash, the log is further along in the copy than the items are.
+  it('continues a log copy whose latest items were lost in a crash', async () => {
     const disk = memoryDisk();
     const entries = [1, 2, 3].map((i) => {
       return { kind: 'write', call: `c${i}`, key: `k${i}`, value: `v${i}` } as const;
@@ -153,7 +156,7 @@ describe('a node', () => {
         const [start, end] = piece === 1 ? [0, 2] : [2, 3];
         const message = { type: 'copy', start, entries: entries.slice(start, end) } as const;
         replica.receive(message, 'n2', realClock.nowMs());
-        // The items of this node are nowhere but in memory: the next run finds the log alone.
+        // This node keeps its items only in memory, so the next run finds only the log.
         values.push([
           replica.progress.copied,
           ...entries.map(({ key }) => storage.itemsOf(1).get(key)),
@@ -166,9 +169,9 @@ describe('a node', () => {
     ]);
   });
 
-  // A deposed leader's slots may stand in the log where the items are ahead of it: they must not
-  // be taken for chosen.
-  it('knows no more than its log of the items that it copied before it was a member', async () => {
+  // If the items are ahead of the log, the log may later hold a deposed leader's entries in those
+  // slots, which must not count as chosen.
+  it('does not commit beyond its log because of items that it copied before it was a member', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'triad-hosting-'));
     const at = { disk: await realDisk(folder), items: join(folder, 'items') };
     const write = { kind: 'write', call: 'c', key: 'k', value: 'v' } as const;
@@ -205,8 +208,8 @@ describe('a node', () => {
     ]);
   });
 
-  // Truncation asks for what is kept between the write of a name and its fsync.
-  it('keeps the name of a replica that begins while the log is truncated', async () => {
+  // Truncation asks for the state to retain between the write of the replica's name and its fsync.
+  it('keeps the name of a replica that is created while the log is being truncated', async () => {
     const disk = memoryDisk();
     const name = await run(disk, false, (hosting, storage) => {
       const begin = storage.begin.bind(storage);
@@ -220,8 +223,9 @@ describe('a node', () => {
     expect(await run(disk, false, held)).toEqual([[1, name, 0]]);
   });
 
-  // All nodes may have lost theirs, and then what the archive lacks stands in these logs alone.
-  it('keeps the log of a group whose items are lost, and has another replica built', async () => {
+  // All nodes may have lost their items, and then only these logs hold the entries that the archive
+  // lacks.
+  it('keeps the log of a group whose items are lost, and lets a new replica be built', async () => {
     const disk = memoryDisk();
     const storage = await open(disk);
     const members = ['n1-1', 'n2-1', 'n3-1'];
@@ -247,7 +251,7 @@ describe('a node', () => {
     });
   });
 
-  it('begins none of the config on a disk that has forgotten groups: it may have had them', async () => {
+  it('creates no configured replica on a disk that has lost records, since it may have had one', async () => {
     const storage = await open(memoryDisk());
     const nothing = (): void => undefined;
     const own = { disk: 'd', bears: () => Promise.resolve(), hasForgotten: true };
@@ -258,7 +262,7 @@ describe('a node', () => {
     await storage.close();
   });
 
-  it('ends a replica for good, unless it is not the one that was seen', async () => {
+  it('retires a replica permanently, but only if its name and epoch match the request', async () => {
     const disk = memoryDisk();
     const ended = await run(disk, true, async (hosting) => [
       await hosting.retire(1, 'n1-2', 1),
@@ -270,7 +274,7 @@ describe('a node', () => {
     expect(await run(disk, true, held)).toEqual([[2, 'n1-1', 1]]);
   });
 
-  it('gives up for good a replica whose items are damaged, and builds another from nothing', async () => {
+  it('permanently retires a replica whose items are damaged, and builds a new one from scratch', async () => {
     const disk = memoryDisk();
     const after = await run(disk, true, async (hosting, storage) => {
       const value = { kind: 'write', call: 'c', key: 'k', value: 'v' } as const;
@@ -286,9 +290,9 @@ describe('a node', () => {
   });
 
   it.each([
-    ['serves nothing more', 'it is one of several', ['n1', 'n2', 'n3'], 'notLeader'],
-    ['serves on', 'it is the last of its group that holds items', ['n1'], 'ok'],
-  ] as const)('%s where %s, and a copier meets a damaged one', async (_, __, holders, status) => {
+    ['stops serving', 'other members also hold the items', ['n1', 'n2', 'n3'], 'notLeader'],
+    ['keeps serving', 'it is the last of its group that holds items', ['n1'], 'ok'],
+  ] as const)('%s if %s, and a snapshot transfer finds a damaged item', async (_, __, holders, status) => {
     const storage = await open(memoryDisk());
     const members = region.groups[0]!.members.map((member) => {
       const role = holders.some((node) => node === member.node) ? 'storage' : 'log';
@@ -319,7 +323,7 @@ describe('a node', () => {
     const ask = { type: 'itemsAsk', copy: 0, after: null } as const;
     hosting.replicas.get(1)!.receive(ask, 'n2', realClock.nowMs());
     while (told.length === 0) await new Promise((turn) => setImmediate(turn));
-    // Told once, however often it is met.
+    // The damage is reported once, however often it is found.
     hosting.replicas.get(1)?.receive(ask, 'n3', realClock.nowMs());
     while (hosting.copies.served.running > 0) await new Promise((turn) => setImmediate(turn));
     expect(told).toEqual([[1, 'a bit of it has flipped']]);
@@ -327,7 +331,7 @@ describe('a node', () => {
     const answers: unknown[] = [];
     hosting.replicas.get(1)!.calls.read('k', true, (answer) => answers.push(answer.status));
     expect(answers).toEqual([status]);
-    // Every byte is kept, for whoever starts the node again.
+    // All data is retained, for the operator who restarts the node.
     expect([items.applied, items.get('k')]).toEqual([1, 'v']);
     await hosting.close();
     await storage.close();

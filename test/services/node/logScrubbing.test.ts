@@ -1,4 +1,4 @@
-/** When a node reads its log again, and what its operators are told of that. */
+/** Tests when a node rereads its log to find damage, and what it logs about the findings. */
 import { expect, it, vi } from 'vitest';
 import { LogScrubbing } from '../../../src/services/node/disk/logScrubbing.ts';
 import { Notices } from '../../../src/services/node/status/notices.ts';
@@ -10,7 +10,7 @@ import { entryOf, options } from '../../storage/log/logModel.ts';
 
 const restMs = 1_000;
 
-it('rests between two passes, reads one file a tick, and goes on after one that failed', async () => {
+it('pauses between passes, reads one file per tick, and continues after a failed pass', async () => {
   const disk = new SimulatedDisk();
   const log = await LogFile.open(disk, options);
   for (const slot of [1, 2]) await log.append(entryOf(0, slot, options.segmentBytesMax));
@@ -41,7 +41,7 @@ it('rests between two passes, reads one file a tick, and goes on after one that 
   expect(scrubbing.findings).toEqual({ rotten: [], found: 0, ageMs: 0, failure: undefined });
 });
 
-it('logs damage once, and its end, also where both came between two looks', () => {
+it('logs damage and its repair once each, even if both happened between two polls', () => {
   const logFindings = { rotten: [] as string[], found: 0 };
   const replicas = new Map();
   const node = { mode: 'up', slow: false, damagedGroups: [], replicas, logFindings } as const;

@@ -1,4 +1,4 @@
-/** What a node says of itself where not all is well. */
+/** Tests how a node reports its own health when something is wrong. */
 import { describe, expect, it } from 'vitest';
 import { nodeHealth } from '../../../src/services/node/status/nodeHealth.ts';
 import type { Around, Looked } from '../../../src/services/node/status/nodeHealth.ts';
@@ -15,7 +15,7 @@ const well: Looked = {
 const around: Around = { others: 1, lacking: new Map() };
 
 describe('the health of a node', () => {
-  it('is good where nothing is wrong, with an archive or without, and alone in its region', () => {
+  it('is good if nothing is wrong, with or without an archive, and for a region’s only node', () => {
     const good = { ready: true, reasons: [], notes: [] };
     expect(nodeHealth(well, around)).toEqual(good);
     expect(nodeHealth({ ...well, archiver: undefined }, around)).toEqual(good);
@@ -26,7 +26,7 @@ describe('the health of a node', () => {
     ['a full disk', { mode: 'readOnly' }, false, 'its disk is full'],
     ['a log that stopped', { mode: 'down' }, false, 'its log has stopped'],
     [
-      'a copy that waits',
+      'a damaged replica that has stopped',
       { damagedGroups: [3], hosting: { stoppedGroups: [3], shortGroups: [] } },
       false,
       'do not wipe any node',
@@ -45,12 +45,12 @@ describe('the health of a node', () => {
       true,
       'has stalled for 61 s and logs are growing: access denied',
     ],
-  ])('with %s is told, and whether it is ready', (_, wrong, ready, reason) => {
+  ])('reports %s, and whether the node is still ready', (_, wrong, ready, reason) => {
     const health = nodeHealth({ ...well, ...wrong }, around);
     expect(health).toEqual({ ready, reasons: [expect.stringContaining(reason)], notes: [] });
   });
 
-  it('tells of a certificate for the last thirty days', () => {
+  it('warns about a certificate during its last thirty days', () => {
     const day = 86_400_000;
     const told = [undefined, 31, 29.5, 1.5, -1].map((days) => {
       const certificateLeftMs = () => days && days * day;
@@ -61,19 +61,19 @@ describe('the health of a node', () => {
     expect(told).toEqual([[], [], ...ends.map((text) => [`its certificate ${text}`])]);
   });
 
-  it('tells of a key file that is not in force', () => {
+  it('reports a key file that cannot be used', () => {
     const health = nodeHealth(well, { ...around, unusableKeys: () => 'EACCES' });
     expect(health).toMatchObject({ ready: true, reasons: ['EACCES'] });
   });
 
-  it('tells of damage where something is to be built anew, and not of what nobody needs', () => {
+  it('reports damage only in groups whose replica must be rebuilt', () => {
     const damaged: Looked = { ...well, mode: 'quarantined', damagedGroups: [3, 4] };
     const { ready, reasons } = nodeHealth(damaged, { ...around, lacking: new Map([[3, 'lost']]) });
     expect([ready, reasons]).toEqual([false, [expect.stringContaining('for group 3 is damaged')]]);
     expect(nodeHealth(damaged, around).ready).toBe(true);
   });
 
-  it('is not ready while it lacks what it is a member with, and says of which groups', () => {
+  it('is not ready while the node lacks replicas of its groups, and names those groups', () => {
     const lacking = new Map([
       [1, 'lost'],
       [2, 'copying'],
@@ -86,7 +86,7 @@ describe('the health of a node', () => {
     });
   });
 
-  it('is good where a copy is missing elsewhere, and warns of wiping another node', () => {
+  it('is good if a replica is missing elsewhere, but warns against wiping another node', () => {
     const hosting = { stoppedGroups: [], shortGroups: [3] };
     const notes = [
       'a replica of group 3 is missing: do not wipe any other node until it is rebuilt',
@@ -94,7 +94,7 @@ describe('the health of a node', () => {
     expect(nodeHealth({ ...well, hosting }, around)).toEqual({ ready: true, reasons: [], notes });
   });
 
-  it('names few of many groups, and each thing that is wrong', () => {
+  it('names only the first few of many groups, and lists every problem', () => {
     const damagedGroups = Array.from({ length: 2_000 }, (_, i) => i + 1);
     const { reasons } = nodeHealth(
       { ...well, mode: 'quarantined', damagedGroups, slow: true },

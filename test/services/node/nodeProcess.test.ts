@@ -1,4 +1,4 @@
-/** A node that cannot begin in full leaves nothing behind that goes on without it. */
+/** A node that fails partway through startup leaves nothing running. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,7 +9,7 @@ import { AsideStores } from '../../../src/services/node/asideStores.ts';
 import { startNode } from '../../../src/services/node/nodeProcess.ts';
 import { threeNodes } from '../region/threeNodes.ts';
 
-it('ends whole, whatever of it does not begin', async () => {
+it('shuts down completely if a component fails to start', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'triad-node-'));
   const region = await besides(threeNodes({ leaseMs: 1_000, driftMs: 50, inMemory: false }));
   const logger = pino({ level: 'silent' });

@@ -1,4 +1,7 @@
-/** A node's status page: sent whole when anything of it has changed, else named as known. */
+/**
+ * A node's status page is sent in full when any part has changed. Otherwise the response only
+ * confirms the client's cached version.
+ */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { fetchPage } from '../../../src/services/region/fetchPage.ts';
 import type { FetchOptions } from '../../../src/services/region/fetchPage.ts';
@@ -62,7 +65,7 @@ describe('the status page of a node', () => {
       return [field, { ...whole, groups: [{ ...group, [field]: value }] }];
     }),
   ];
-  it.each(others)('is sent again where %s has changed, and only then', (_, next) => {
+  it.each(others)('is sent again if %s has changed, and only then', (_, next) => {
     let now = whole;
     const page = statusPage(() => now, 'run');
     const { tag } = page('') as Page;
@@ -72,13 +75,13 @@ describe('the status page of a node', () => {
     expect(JSON.parse((page(tag!) as Page).body)).toEqual(next);
   });
 
-  it('of another process is another page', () => {
+  it('is sent again by a new process, even if it is unchanged', () => {
     const { tag } = statusPage(() => whole, 'before')('') as Page;
     expect(statusPage(() => whole, 'after')(tag!)).toHaveProperty('body');
   });
 });
 
-describe('a page that is kept', () => {
+describe('a cached page', () => {
   let now = whole;
   let httpServer: HttpServer;
   const address = { host: '127.0.0.1', port: 0 };
@@ -88,7 +91,7 @@ describe('a page that is kept', () => {
   });
   afterAll(() => httpServer.close());
 
-  it('is given again as it was until there is a new one', async () => {
+  it('is reused until the status changes', async () => {
     const kept: FetchOptions['kept'] = new Map();
     const fetched = (o: FetchOptions): Promise<unknown> => fetchPage(address, '/status', o);
     const first = await fetched({ kept });

@@ -1,4 +1,7 @@
-/** What a node keeps of its groups, and who waits for it. */
+/**
+ * Tests that a node's storage releases the callers that wait for a replica when that replica is
+ * replaced.
+ */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { NodeStorage } from '../../../src/services/node/disk/nodeStorage.ts';
 import { replicaRecord } from '../../../src/services/replica/groupRecords.ts';
@@ -17,7 +20,7 @@ beforeEach(async () => {
 });
 afterEach(() => storage.close());
 
-it('lets nobody wait for the copy of a replica that another one has followed', async () => {
+it('ends a pending checksum request when its replica is replaced', async () => {
   const { reading } = storage.itemsOf(group).mark(5);
   await storage.begin(group, replicaRecord('n1-2'));
   storage.itemsOf(group).apply(1, [{ kind: 'write', call: 'c1', key: 'k', value: 'v' }]);

@@ -1,4 +1,7 @@
-/** Who was further than its folder is, and who tells it. */
+/**
+ * Tests how peers detect a node whose folder has been rolled back to an older copy, and make that
+ * node stop.
+ */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { OtherLogs } from '../../../src/services/node/disk/otherLogs.ts';
 import type { NodePosition } from '../../../src/services/node/disk/otherLogs.ts';
@@ -9,7 +12,7 @@ import type { Disk } from '../../../src/world/disk.ts';
 const ids = ['n1', 'n2', 'n3'];
 const any: GroupMessage = { type: 'answer', from: 'n1-1', number: 1, hears: true };
 
-/** Nodes that hear each other at once, each with a disk that outlives it. */
+/** A cluster with instant message delivery, in which each node's disk survives its restarts. */
 class Meeting {
   readonly at = new Map<string, NodePosition>(
     ids.map((id) => [id, { log: `${id} a`, position: 1, starts: 1 }]),
@@ -17,7 +20,7 @@ class Meeting {
   readonly disks = new Map<string, Disk>(ids.map((id) => [id, memoryDisk()]));
   readonly up = new Map<string, OtherLogs>();
   readonly stopped: string[] = [];
-  /** Those that were told that what they sent may be lost. */
+  /** The nodes that were notified that messages they sent may have been lost. */
   readonly resent: string[] = [];
 
   async start(node: string): Promise<void> {
@@ -36,7 +39,7 @@ class Meeting {
       mayHaveLost: () => this.resent.push(node),
     });
     this.up.set(node, others);
-    // A link that is made is made both ways.
+    // Connections open in both directions, so every node reports its position.
     for (const each of this.up.values()) each.tell();
   }
 
@@ -52,7 +55,7 @@ class Meeting {
   }
 }
 
-describe('OtherLogs', () => {
+describe('the tracker of peer log positions', () => {
   let region: Meeting;
   beforeEach(async () => {
     region = new Meeting();
@@ -61,7 +64,7 @@ describe('OtherLogs', () => {
   });
   afterEach(() => Promise.all(ids.map((id) => region.end(id))));
 
-  it('does not hear one that was given up, for however many groups', async () => {
+  it('ignores a node that was declared lost, for however many groups', async () => {
     await region.end('n1');
     for (let group = 0; group < 200; group += 1) await region.up.get('n2')!.giveUp(['n1']);
     region.move('n1', 60, 2);
@@ -69,14 +72,14 @@ describe('OtherLogs', () => {
     expect([region.stopped[0], region.up.get('n2')?.hears('n1', 1, any)]).toEqual(['n1', false]);
   });
 
-  it('hears a node that starts again where it was, or further', async () => {
+  it('accepts a node that restarts at or beyond its last position', async () => {
     await region.end('n1');
     region.move('n1', 60, 2);
     await region.start('n1');
     expect([region.stopped, region.up.get('n2')?.hears('n1', 1, any)]).toEqual([[], true]);
   });
 
-  it('stops a node that starts again from an older copy, and hears nothing of it', async () => {
+  it('stops a node that restarts from an older copy, and ignores its messages', async () => {
     await region.end('n1');
     region.move('n1', 40, 2);
     await region.start('n1');
@@ -86,7 +89,7 @@ describe('OtherLogs', () => {
     expect(region.up.get('n2')?.hears('n3', 1, any)).toBe(true);
   });
 
-  it('stops a node whose copy lacks a start alone, whatever it has written since', async () => {
+  it('stops a node whose copy lacks only one start, however much it has written since', async () => {
     await region.end('n1');
     region.move('n1', 90);
     await region.start('n1');
@@ -94,7 +97,7 @@ describe('OtherLogs', () => {
     expect(new Set(region.stopped)).toEqual(new Set(['n1']));
   });
 
-  it('knows it still when all were started again', async () => {
+  it('remembers positions after all nodes have restarted', async () => {
     for (const id of ids) await region.end(id);
     for (const id of ids) region.move(id, 1, 2);
     region.move('n1', 40, 2);
@@ -103,7 +106,7 @@ describe('OtherLogs', () => {
     expect(new Set(region.stopped)).toEqual(new Set(['n1']));
   });
 
-  it('hears a node that was wiped, and not the folder that it had before', async () => {
+  it('accepts a wiped node, but not its previous folder', async () => {
     await region.end('n1');
     region.move('n1', 1, 1, 'n1 b');
     await region.start('n1');
@@ -115,7 +118,7 @@ describe('OtherLogs', () => {
     expect(new Set(region.stopped)).toEqual(new Set(['n1']));
   });
 
-  it('hears a node at once again that it took for an old copy, by what an ended process had sent', async () => {
+  it('accepts a node again at once after mistaking a late report of its old process for a rollback', async () => {
     await region.end('n1');
     region.move('n1', 60, 2);
     await region.start('n1');

@@ -1,4 +1,4 @@
-/** What a node writes of itself: nothing of it comes after the node has let its folder go. */
+/** A node must not write its identity file after it has released its folder. */
 import { expect, it } from 'vitest';
 import { OwnIdentity } from '../../../src/services/node/disk/ownIdentity.ts';
 import { readIdentity } from '../../../src/storage/identity.ts';
@@ -8,7 +8,7 @@ import { threeNodes } from '../region/threeNodes.ts';
 
 const nothing = { mode: 'up', groups: [], replicaOf: () => undefined } as const;
 
-it('leaves the next start alone, also while leases of the time before may hold', async () => {
+it('does not overwrite the identity of a later start, even while earlier leases may be valid', async () => {
   const disk = memoryDisk();
   const due = new Set<() => void>();
   const after = (_: number, run: () => void) => {

@@ -1,4 +1,7 @@
-/** Groups that are made while the region runs, on one disk: each number is borne once, or never. */
+/**
+ * Tests groups that are created while the region runs. A disk creates the initial member of each
+ * group at most once.
+ */
 import { describe, expect, it, vi } from 'vitest';
 import { Hosting } from '../../../src/services/node/hosting/hosting.ts';
 import { NodeStorage } from '../../../src/services/node/disk/nodeStorage.ts';
@@ -22,7 +25,7 @@ interface Running {
   readonly own: { readonly disk: string; bears: () => Promise<void> };
 }
 
-/** The node n1 starts on its disk `a`, does something, and ends. */
+/** Starts node n1 on its disk `a`, runs `work`, and stops the node. */
 async function run<T>(
   disk: Disk,
   work: (hosting: Hosting, running: Running) => Promise<T>,
@@ -54,11 +57,14 @@ const held = ({ replicas }: Hosting): unknown =>
 
 const write = { kind: 'write', call: 'a call', key: 'key', value: 'value' } as const;
 
-/** It lasts as a folder does. */
+/** An in-memory engine that survives being closed, as a folder does. */
 const lastingEngine = async (): Promise<Engine> =>
   Object.assign(await memoryEngine(), { close: () => Promise.resolve() });
 
-/** Its items were found damaged, so they outlast it. */
+/**
+ * Creates a replica, writes an item and retires the replica. Its items are marked as damaged, so
+ * they are retained.
+ */
 async function writeAndEnd(hosting: Hosting, { storage }: Running): Promise<void> {
   await hosting.bear(number, members);
   storage.itemsOf(number).apply(1, [write]);
@@ -66,8 +72,8 @@ async function writeAndEnd(hosting: Hosting, { storage }: Running): Promise<void
   expect(await hosting.retire(number, 'n1-a', 1)).toBe(true);
 }
 
-describe('a group that is made while the region runs', () => {
-  it('has its member here after a new start', async () => {
+describe('a group that is created while the region runs', () => {
+  it('keeps its member on this node after a restart', async () => {
     const disk = memoryDisk();
     expect(await run(disk, (hosting) => hosting.bear(number, members))).toBe(true);
     const here = await run(disk, (hosting) => Promise.resolve(held(hosting)));
@@ -75,7 +81,7 @@ describe('a group that is made while the region runs', () => {
     expect(await run(disk, (hosting) => hosting.bear(number, members))).toBe(true);
   });
 
-  it('has none here that was meant for another disk, or for a group of the config', async () => {
+  it('gets no member here if the member names another disk, or the group is in the config', async () => {
     const disk = memoryDisk();
     await run(disk, async (hosting) => {
       expect(await hosting.bear(number, ['n1-older', 'n2-b', 'n3-c'])).toBe(false);
@@ -84,7 +90,7 @@ describe('a group that is made while the region runs', () => {
     });
   });
 
-  it('never comes again where it was dropped, or was to be dropped before it came', async () => {
+  it('is never created again once it was dropped, even if the drop arrived first', async () => {
     const disk = memoryDisk();
     await run(disk, async (hosting) => {
       await hosting.bear(number, members);
@@ -100,7 +106,7 @@ describe('a group that is made while the region runs', () => {
     });
   });
 
-  it('is told to the identity of the disk first, also where it comes as a copy', async () => {
+  it('is first recorded in the disk’s identity, even if it arrives as a copy', async () => {
     const ways = [
       (hosting: Hosting) => hosting.bear(number, members),
       (hosting: Hosting) => hosting.build(number, 'n2'),
@@ -128,14 +134,14 @@ describe('a group that is made while the region runs', () => {
     });
   });
 
-  it('counts among what truncation writes again, also once it is dropped', async () => {
+  it('counts toward the bytes that truncation rewrites, even after it is dropped', async () => {
     await run(memoryDisk(), async (hosting) => {
       for (const each of [number, number + 1]) await hosting.drop(each);
       expect(hosting.carriedBytes).toBe(2 * 72);
     });
   });
 
-  it('leaves no items once it is dropped, also where its replica had ended before', async () => {
+  it('leaves no items once it is dropped, even if its replica was retired earlier', async () => {
     await run(memoryDisk(), async (hosting, running) => {
       await writeAndEnd(hosting, running);
       const { storage } = running;
@@ -145,7 +151,7 @@ describe('a group that is made while the region runs', () => {
     });
   });
 
-  it('leaves no items where the process ended between its replica and them', async () => {
+  it('leaves no items if the process stopped between removing its replica and its items', async () => {
     const disk = memoryDisk();
     const engine = await lastingEngine();
     await run(disk, writeAndEnd, engine);
@@ -153,7 +159,7 @@ describe('a group that is made while the region runs', () => {
     expect(await keys()).not.toEqual([]);
     const areGone = async (): Promise<void> => expect(await keys()).toEqual([]);
     await run(disk, () => vi.waitFor(areGone, { timeout: 20_000 }), engine);
-    // Its number is known still.
+    // The disk still remembers the group's number.
     await run(
       disk,
       async (hosting) => expect(await hosting.bear(number, members)).toBe(false),
@@ -162,10 +168,13 @@ describe('a group that is made while the region runs', () => {
   });
 });
 
-describe('a group whose replica has ended, in a log that is damaged', () => {
+describe('a group whose replica was retired, in a damaged log', () => {
   const other = number + 1;
 
-  /** Records 1 and 2 begin and end a replica; 3 is what `then` writes, and the others are of another group. */
+  /**
+   * Returns a disk whose records 1 and 2 create and retire a replica. `then` writes record 3, and
+   * any later records belong to another group.
+   */
   async function ended(then: (hosting: Hosting) => Promise<unknown>): Promise<Disk> {
     const disk = memoryDisk();
     await run(disk, async (hosting) => {
@@ -187,21 +196,21 @@ describe('a group whose replica has ended, in a log that is damaged', () => {
       engine,
     );
 
-  it('stays ended where the first record of the next replica was torn', async () => {
+  it('stays retired if the first record of the next replica was torn', async () => {
     const disk = await ended((hosting) => hosting.build(number, 'n2'));
     await tear(disk);
     for (let start = 0; start < 2; start += 1)
       expect(await found(disk)).toEqual(['up', false, false]);
   });
 
-  it('stays ended where a record before its end is damaged', async () => {
+  it('stays retired if a record before its retirement is damaged', async () => {
     const disk = await ended((hosting) => hosting.drop(other));
     await tear(disk, ({ position }) => position === 1);
     for (let start = 0; start < 2; start += 1)
       expect(await found(disk)).toEqual(['up', false, false]);
   });
 
-  it('stays ended where its only record is damaged', async () => {
+  it('stays retired if its only record is damaged', async () => {
     const disk = memoryDisk();
     await run(disk, async (hosting) => [await hosting.drop(number), await hosting.drop(other)]);
     await tear(disk, ({ group }) => group === number);
@@ -209,7 +218,7 @@ describe('a group whose replica has ended, in a log that is damaged', () => {
       expect(await found(disk)).toEqual(['up', false, false]);
   });
 
-  it('is in quarantine where a later replica has left records or items', async () => {
+  it('is quarantined if a later replica has left records or items', async () => {
     for (const left of ['records', 'items']) {
       const disk = await ended((hosting) => hosting.build(number, 'n2'));
       const engine = await lastingEngine();
@@ -225,8 +234,8 @@ describe('a group whose replica has ended, in a log that is damaged', () => {
   });
 });
 
-describe('what remains of a replica', () => {
-  it('is given up when the node is told to, and its number is never borne again', async () => {
+describe('the remains of a damaged replica', () => {
+  it('are discarded on request, and the group is never created on that disk again', async () => {
     const disk = memoryDisk();
     await run(disk, (hosting) => hosting.bear(number, members));
     await tear(disk, ({ position }) => position === 1, 'body');
@@ -239,7 +248,7 @@ describe('what remains of a replica', () => {
     expect(await run(disk, (hosting) => hosting.bear(number, members))).toBe(false);
   });
 
-  it('counts as damaged until then, where its items were', async () => {
+  it('count as damaged until they are discarded, if the items were damaged', async () => {
     await run(memoryDisk(), async (hosting, running) => {
       await writeAndEnd(hosting, running);
       expect([hosting.damagedGroups, hosting.remains]).toEqual([[number], [number]]);
@@ -248,7 +257,7 @@ describe('what remains of a replica', () => {
     });
   });
 
-  it('is not one that is here, damaged or not', async () => {
+  it('do not include a replica that is still hosted, even a damaged one', async () => {
     await run(memoryDisk(), async (hosting) => {
       await hosting.bear(number, members);
       hosting.damaged(hosting.replicas.get(number)!, new ItemsDamaged('a bit of it has flipped'));

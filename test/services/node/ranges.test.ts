@@ -1,4 +1,7 @@
-/** Pages of a group's items: what they hold, and what is looked at to make them. */
+/**
+ * Tests paged range reads of a group's items: what a page contains, and how much is read to build
+ * it.
+ */
 import fc from 'fast-check';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { placeRead, Ranges } from '../../../src/services/node/serving/ranges.ts';
@@ -29,7 +32,7 @@ const keyIn = (id: string): fc.Arbitrary<string> =>
     .tuple(fc.constantFrom('p', 'q', 'r'), fc.constantFrom('', '1', '2', '3', 'é'))
     .map(([partition, sort]) => partitionPrefix(id, partition) + sort);
 
-it('has what is stored under what is not yet, from any key to any other', async () => {
+it('merges uncommitted writes over stored items, for any key range', async () => {
   const step = fc.oneof(
     { weight: 8, arbitrary: fc.tuple(keyIn(table), fc.option<string>(fc.nat(99).map(String))) },
     { weight: 1, arbitrary: fc.constant('commit' as const) },
@@ -58,7 +61,7 @@ it('has what is stored under what is not yet, from any key to any other', async 
   await fc.assert(asModel, { seed, numRuns: 200 });
 });
 
-it('finds by an entry of a local index the item as it was written last', async () => {
+it('follows a local index entry to the latest version of its item', async () => {
   const store = await ItemStore.open(await memoryEngine(), options);
   onTestFinished(() => store.close());
   const [item, entries] = [`${partitionPrefix(table, 'p')}1`, partitionPrefix(index, 'p')];

@@ -1,4 +1,7 @@
-/** When a node that was started is back, by what it holds and what the others say of it. */
+/**
+ * Tests when a restarted node counts as having rejoined its groups, given its own replicas and the
+ * positions that other nodes report.
+ */
 import { describe, expect, it } from 'vitest';
 import { noBallot } from '../../../src/protocol/replication/ballot.ts';
 import { lackOf, Rejoining } from '../../../src/services/node/status/rejoining.ts';
@@ -24,37 +27,37 @@ const replaced = [where('n2-1', { ...standIn, serving: true }), where('n3-1', st
 const built = { epoch: 3, members: ['n1-8', 'n2-1', 'n3-1'], storage: ['n1-8', 'n2-1', 'n3-1'] };
 const rebuilt = [where('n2-1', { ...built, serving: true }), where('n3-1', built)];
 
-describe('a node that was started', () => {
+describe('a restarted node', () => {
   it.each([
     ['it holds its replica', own(), others],
-    ['it leads itself', own({ serving: true }), [where('n2-1')]],
-    ['its copy was built again', own({ ...built, replica: 'n1-8' }), rebuilt],
-  ])('is back once %s', (_, here, said) => {
+    ['it is the leader', own({ serving: true }), [where('n2-1')]],
+    ['its replica was rebuilt', own({ ...built, replica: 'n1-8' }), rebuilt],
+  ])('has rejoined once %s', (_, here, said) => {
     expect(lackOf(home, here, said)).toBeUndefined();
   });
 
   it.each([
     ['it is empty, and still a member', undefined, others, 'lost'],
-    ['it is empty, and nobody answers', undefined, [], 'unknown'],
+    ['it is empty, and no other node responds', undefined, [], 'unknown'],
     ['it is empty, and a log replica took its place', undefined, replaced, 'short'],
-    ['it copies', own({ epoch: 0, members: [], storage: [] }), replaced, 'copying'],
-    ['it has what others have replaced', own(), replaced, 'lost'],
-    ['it was replaced by another one here', own(), rebuilt, 'lost'],
+    ['it is copying', own({ epoch: 0, members: [], storage: [] }), replaced, 'copying'],
+    ['it holds a replica that has been replaced', own(), replaced, 'lost'],
+    ['its replica was replaced by a newer one on the same node', own(), rebuilt, 'lost'],
     ['it is in an older epoch', own({ replica: 'n1-8' }), rebuilt, 'behind'],
-    ['it lacks what is chosen', own({ length: 8 }), others, 'behind'],
+    ['it lacks chosen slots', own({ length: 8 }), others, 'behind'],
     [
-      'its log is long with what it wrote as a leader',
+      'its log ends in unchosen entries from its time as leader',
       own({ follows: 'n1-1', commit: 8 }),
       others,
       'behind',
     ],
-    ['nobody leads', own(), [where('n2-1'), where('n3-1')], 'leaderless'],
-    ['the next leader would wait for it', own({ granted: true }), others, 'granted'],
-  ] as const)('is not back while %s', (_, here, said, lack) => {
+    ['the group has no leader', own(), [where('n2-1'), where('n3-1')], 'leaderless'],
+    ['the next leader would have to wait out its startup lease', own({ granted: true }), others, 'granted'],
+  ] as const)('has not rejoined while %s', (_, here, said, lack) => {
     expect(lackOf(home, here, said)).toBe(lack);
   });
 
-  it('waits for no group that others hold whole, nor as a host of log replicas for a copy', () => {
+  it('waits neither for a group that is complete elsewhere nor, as a log host, for a storage replica', () => {
     const elsewhere = { ...home, node: 'n4' };
     expect(lackOf(elsewhere, undefined, others)).toBeUndefined();
     expect(lackOf(elsewhere, undefined, [])).toBeUndefined();
@@ -62,7 +65,7 @@ describe('a node that was started', () => {
   });
 });
 
-describe('a node that has said that it lacks nothing', () => {
+describe('a node that has reported that it has rejoined', () => {
   async function rested(replicas: Replicas, connected: () => readonly string[]) {
     let look = (): void => undefined;
     const never = { cancel: () => undefined };
@@ -86,7 +89,7 @@ describe('a node that has said that it lacks nothing', () => {
     return { rejoining, look };
   }
 
-  it('says so no more from when its replica is another one, or gone', async () => {
+  it('withdraws that as soon as one of its replicas changes', async () => {
     const replicas = new Replicas();
     const { rejoining } = await rested(replicas, () => ['n1']);
 
@@ -95,7 +98,7 @@ describe('a node that has said that it lacks nothing', () => {
     expect([...rejoining.lacking]).toEqual([[1, 'unknown']]);
   });
 
-  it('says so while it reaches most members of its groups, whoever else it reaches', async () => {
+  it('keeps reporting that only while it can reach a majority of each of its groups', async () => {
     const members = ['n4-7', 'n2-1', 'n3-1'];
     const group = { id: 'n4-7', members, storage: members };
     const state = {

@@ -1,15 +1,18 @@
-/** Logs that a power failure left without their ends. */
+/** Simulates torn writes in a log, as a power failure leaves them. */
 import { headerBytes, recordBytes } from '../../../src/storage/log/record.ts';
 import type { RecordHeader } from '../../../src/storage/log/record.ts';
 import { decodeSegmentHeader, scanSegment } from '../../../src/storage/log/segment.ts';
 import { readWhole, writeFully } from '../../../src/storage/wholeFile.ts';
 import type { Disk } from '../../../src/world/disk.ts';
 
-/** A record is not as it was written, as where its sectors were not synced: the last one, or another. */
+/**
+ * Corrupts one record of the newest segment, as if its sectors had not been synced. It is the last
+ * record for which `isTarget` holds, and by default the last record of all.
+ */
 export async function tear(
   disk: Disk,
   isMeant: (header: RecordHeader, last: RecordHeader) => boolean = (one, last) => one === last,
-  /** A header that is whole tells whose the record was. */
+  /** Corrupting only the body leaves the header, which identifies the record's group. */
   part: 'header' | 'body' = 'header',
 ): Promise<void> {
   const name = (await disk.list()).filter((one) => one.endsWith('.wal')).at(-1)!;

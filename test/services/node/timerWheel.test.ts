@@ -1,4 +1,4 @@
-/** Groups at rest are left alone until their time, or until something happens to them. */
+/** An idle group is not ticked until its deadline, or until an event wakes it. */
 import { fc, it } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
 import { Ticks } from '../../../src/services/node/hosting/timerWheel.ts';
@@ -6,8 +6,8 @@ import { Ticks } from '../../../src/services/node/hosting/timerWheel.ts';
 const roundMs = 100;
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
 
-describe('rounds of looks', () => {
-  it('look at a group once its time has come, and at no other', () => {
+describe('the timer wheel', () => {
+  it('ticks a group when its deadline has passed, and not before', () => {
     const ticks = new Ticks(roundMs);
     for (const group of [1, 2, 3]) ticks.wake(group);
     const looked: string[] = [];
@@ -29,7 +29,7 @@ describe('rounds of looks', () => {
     restMs: fc.array(fc.oneof(fc.nat(500), fc.nat(20_000)), { minLength: 5, maxLength: 5 }),
   });
   it.prop([fc.array(step, { maxLength: 60 })], { seed, numRuns: 300 })(
-    'forget nobody, however long a round takes to come and whoever is woken in between',
+    'misses no deadline, however late a round runs and whichever groups are woken',
     (steps) => {
       const ticks = new Ticks(roundMs);
       const dueMs = [0, 0, 0, 0, 0];

@@ -1,9 +1,9 @@
-/** Which silent nodes count as down, for readiness and for splits. */
+/** Tests which unresponsive nodes count as down, for readiness and for splits. */
 import { expect, it } from 'vitest';
 import { withoutLeft } from '../../../src/services/node/status/nodeStatus.ts';
 import { threeNodes } from '../region/threeNodes.ts';
 
-it('leaves out a node that is leaving once it is silent, and no other', () => {
+it('omits a node only if it is both leaving and unresponsive', () => {
   const all = threeNodes({ leaseMs: 500, driftMs: 10 }).nodes;
   const nodes = all.map((node) => ({ ...node, leaving: node.id !== 'n3' }));
   expect(withoutLeft({ nodes }, [undefined, 'n2', undefined])).toEqual(['n2', undefined]);

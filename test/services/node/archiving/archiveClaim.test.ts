@@ -1,4 +1,7 @@
-/** An archive knows whose it is: nothing is added for others, and nothing counts as archived there. */
+/**
+ * An archive records which region owns it. Other regions cannot add to it, and none of their slots
+ * count as archived in it.
+ */
 import { describe, expect, it } from 'vitest';
 import { CommandLog, noop } from '../../../../src/protocol/replication/commandLog.ts';
 import type { Command } from '../../../../src/protocol/replication/commandLog.ts';
@@ -14,7 +17,9 @@ import { ownerName } from '../../../../src/storage/archive/archiveOwner.ts';
 import type { Clock } from '../../../../src/world/clock.ts';
 import { memoryDisk } from '../../../../src/world/memoryDisk.ts';
 
-/** Timers run at once in their order, so far as time was let pass. */
+/**
+ * A manual clock. Its timers run, in the order of their creation, only while the test advances it.
+ */
 function steppedClock() {
   let nowMs = 0;
   const timers = new Set<{ dueMs: number; readonly everyMs: number; readonly run: () => void }>();
@@ -66,7 +71,10 @@ const disks = (): { store: ReturnType<typeof diskStore>; archive: Archive } => {
   return { store, archive: new Archive(store) };
 };
 
-/** A node of a region that leads these groups, for as long as it takes to archive what they have. */
+/**
+ * Runs an archiver for `ms` on a node that leads these groups. Returns the last archived slot of
+ * each group, the archiver's error, and the status changes that it reported.
+ */
 async function archived(
   archive: Archive,
   history: string,
@@ -75,8 +83,8 @@ async function archived(
 ) {
   const { clock, pass } = steppedClock();
   const replicas = new Map(Object.entries(groups).map(([group, each]) => [Number(group), each]));
-  const told: string[] = [];
-  const failing = (error: Error | undefined): void => void told.push(error?.message ?? 'works');
+  const reports: string[] = [];
+  const failing = (error: Error | undefined): void => void reports.push(error?.message ?? 'works');
   const of = { archive: archive, clock, replicas };
   const owner = () => ({ region: 'shop', history });
   const claim = new ArchiveClaim({ ...of, where: '/archive', owner, foreign: failing });
@@ -84,54 +92,54 @@ async function archived(
   for (const group of replicas.keys()) archiver.changed(group);
   await pass(ms);
   const through = [...replicas.keys()].map((group) => archiver.archivedOf(group));
-  const why = archiver.failing;
+  const failure = archiver.failing;
   const closed = archiver.close();
   await pass(2_000);
   await closed;
-  return { through, why, told };
+  return { through, failure, reports };
 }
 
 describe('an archive', () => {
-  it('takes what its region chose, from one leader after the other', async () => {
+  it('accepts the chosen entries of its region from successive leaders', async () => {
     const { archive } = disks();
     const log = logOf('a', 40);
     expect((await archived(archive, 'one', { 1: leading(log, 20) })).through).toEqual([20]);
     expect(await archive.owner()).toEqual({ region: 'shop', history: 'one', needsMarks: true });
     expect(await archived(archive, 'one', { 1: leading(log) })).toEqual({
-      ...{ through: [40], why: undefined, told: [] },
+      ...{ through: [40], failure: undefined, reports: [] },
     });
   });
 
-  it.each([10, 20, 60])('refuses a new region of its name with %i slots', async (length) => {
+  it.each([10, 20, 60])('rejects a new region of the same name with %i slots', async (length) => {
     const { archive } = disks();
     await archived(archive, 'one', { 1: leading(logOf('a', 20)) });
-    const { through, why } = await archived(archive, 'two', { 1: leading(logOf('b', length)) });
-    expect([through, why]).toEqual([[0], expect.any(ForeignArchive)]);
-    expect(why?.message).toContain("belongs to the region 'shop' (history ID one), but this is ");
+    const { through, failure } = await archived(archive, 'two', { 1: leading(logOf('b', length)) });
+    expect([through, failure]).toEqual([[0], expect.any(ForeignArchive)]);
+    expect(failure?.message).toContain("belongs to the region 'shop' (history ID one), but this is ");
     expect(await archive.through(1)).toBe(20);
   });
 
-  it('tells that it is of another region before anything is to be archived', async () => {
+  it('reports that it belongs to another region before there is anything to archive', async () => {
     const { archive } = disks();
     await archived(archive, 'one', { 1: leading(logOf('a', 20)) });
-    const { why, told } = await archived(archive, 'two', {});
-    expect([why?.name, told.length]).toEqual(['ForeignArchive', 1]);
+    const { failure, reports } = await archived(archive, 'two', {});
+    expect([failure?.name, reports.length]).toEqual(['ForeignArchive', 1]);
   });
 
-  it.each([10, 20, 60])('refuses nodes of a backup older than it, %i slots on', async (length) => {
+  it.each([10, 20, 60])('rejects nodes that were restored from an older backup and have reached slot %i', async (length) => {
     const { archive } = disks();
     const log = logOf('a', 20);
     await archived(archive, 'one', { 1: leading(log) });
     const since = logOf('b', length).slice(8);
     const brought = leading(CommandLog.of([...log.slice(1, 7), ...since]));
-    const { through, why } = await archived(archive, 'one', { 1: brought });
-    expect([through, why?.name]).toEqual([[0], 'ForeignArchive']);
-    expect(why?.message).toMatch(/diverged from the nodes' data.*older backup/);
+    const { through, failure } = await archived(archive, 'one', { 1: brought });
+    expect([through, failure?.name]).toEqual([[0], 'ForeignArchive']);
+    expect(failure?.message).toMatch(/diverged from the nodes' data.*older backup/);
     expect(await archive.through(1)).toBe(20);
   });
 });
 
-describe('an archive that does not say whose it is', () => {
+describe('an archive without an owner record', () => {
   const earlier = async (log: CommandLog) => {
     const made = disks();
     await archived(made.archive, 'one', { 1: leading(log) });
@@ -141,13 +149,13 @@ describe('an archive that does not say whose it is', () => {
   const log = logOf('a', 20);
   const more = logOf('a', 30);
 
-  it('becomes that of the region whose logs agree with it', async () => {
+  it('is claimed by the region whose logs agree with it', async () => {
     const archive = await earlier(log);
     expect((await archived(archive, 'two', { 1: leading(more) })).through).toEqual([30]);
     expect(await archive.owner()).toEqual({ region: 'shop', history: 'two' });
   });
 
-  it('becomes so too where the logs have dropped all that it holds', async () => {
+  it('is claimed by its idempotency tokens if the logs have truncated all archived slots', async () => {
     for (const [token, isOurs] of [
       ['a19', true],
       ['b19', false],
@@ -167,20 +175,20 @@ describe('an archive that does not say whose it is', () => {
     }
   });
 
-  it('stays as it is for a region that knows nothing of it, also of other groups', async () => {
+  it('stays unchanged for an unrelated region, even for groups that it does not hold', async () => {
     const archive = await earlier(log);
     for (const length of [5, 40]) {
       const groups = { 1: leading(logOf('b', length)), 2: leading(logOf('c', 9)) };
-      const { through, why } = await archived(archive, 'two', groups);
-      expect([through, why?.name]).toEqual([[0, 0], 'ForeignArchive']);
+      const { through, failure } = await archived(archive, 'two', groups);
+      expect([through, failure?.name]).toEqual([[0, 0], 'ForeignArchive']);
     }
     expect([await archive.owner(), await archive.through(2)]).toEqual([undefined, 0]);
   });
 
-  it('goes on being used by a region whose history has no name yet', async () => {
+  it('is still used by a region that has no history ID yet', async () => {
     const archive = await earlier(log);
-    const { through, why } = await archived(archive, '', { 1: leading(more), 2: leading(log) });
-    expect([through, why?.message]).toEqual([[30, 0], expect.stringContaining('is not known yet')]);
+    const { through, failure } = await archived(archive, '', { 1: leading(more), 2: leading(log) });
+    expect([through, failure?.message]).toEqual([[30, 0], expect.stringContaining('is not known yet')]);
     expect(await archive.owner()).toBeUndefined();
   });
 });
@@ -206,8 +214,8 @@ describe('an archive that was emptied under a leader that then crashed', () => {
 
   it('is not cleared by another region', async () => {
     const archive = await leaving(/manifest|25\.segment/);
-    const { why } = await archived(archive, 'two', { 1: leading(logOf('b', 30)) });
-    expect([why?.name, await archive.through(1)]).toEqual(['ForeignArchive', 25]);
+    const { failure } = await archived(archive, 'two', { 1: leading(logOf('b', 30)) });
+    expect([failure?.name, await archive.through(1)]).toEqual(['ForeignArchive', 25]);
   });
 
   it.each([
@@ -215,7 +223,7 @@ describe('an archive that was emptied under a leader that then crashed', () => {
     ['a segment of unknown origin', /manifest|25\.segment/, false, false],
     ['a first segment', /10\.segment/, true, false],
     ['two segments', /2[05]\.segment/, true, false],
-  ])('is cleared only of what was in flight: %s', async (_, survivors, wasOurs, isCleared) => {
+  ])('is cleared only of writes that were in flight: %s', async (_, survivors, wasOurs, isCleared) => {
     const archive = await leaving(survivors);
     await archive.removeLeftovers(async () => wasOurs);
     expect(await archive.isEmpty()).toBe(isCleared);
@@ -231,5 +239,5 @@ it('two regions that find one archive empty at the same time do not both archive
   );
   expect(both.map(({ through }) => through[0]).sort()).toEqual([0, 20]);
   const last = both.find(({ through }) => through[0] === 0);
-  expect(last?.why?.name).toBe('ForeignArchive');
+  expect(last?.failure?.name).toBe('ForeignArchive');
 });

@@ -1,13 +1,16 @@
-/** What waits to be archived is archived evenly, and as fast as it comes. */
+/** The archiver works through its backlog at an even pace, and as fast as the backlog grows. */
 import { describe, expect, it } from 'vitest';
 import { ArchivePace, spreadMs } from '../../../../src/services/node/archiving/archivePace.ts';
 import type { Clock } from '../../../../src/world/clock.ts';
 
 const piece = 64 << 10;
 
-/** Time that moves on to the next timer, and stands still while anything else goes on. */
+/**
+ * Creates a pacer on a virtual clock, which jumps to the next timer and stands still during other
+ * work.
+ */
 function pacing(waitingBytes: number, { isUrgent = false, lateMs = 0 } = {}) {
-  let [nowMs, soons, turns] = [0, 0, 0];
+  let [nowMs, soonCalls, yields] = [0, 0, 0];
   const timers: { readonly dueMs: number; readonly run: () => void }[] = [];
   const next = (): void => {
     timers.sort((a, b) => b.dueMs - a.dueMs);
@@ -19,14 +22,14 @@ function pacing(waitingBytes: number, { isUrgent = false, lateMs = 0 } = {}) {
     nowMs: () => nowMs,
     every: () => ({ cancel: () => undefined }),
     after(delayMs, run) {
-      turns += 1;
+      yields += 1;
       timers.push({ dueMs: nowMs + delayMs + lateMs, run });
       setImmediate(next);
       return { cancel: () => undefined };
     },
     soon(run) {
-      soons += 1;
-      turns += 1;
+      soonCalls += 1;
+      yields += 1;
       queueMicrotask(run);
     },
   };
@@ -35,10 +38,10 @@ function pacing(waitingBytes: number, { isUrgent = false, lateMs = 0 } = {}) {
     waitingBytes: () => waitingBytes,
     isUrgent: () => isUrgent,
   });
-  return { pace, nowMs: () => nowMs, soons: () => soons, turns: () => turns };
+  return { pace, nowMs: () => nowMs, soonCalls: () => soonCalls, yields: () => yields };
 }
 
-/** Every byte is handled three times. */
+/** Simulates archiving, which handles every byte three times. */
 async function archive(pace: ArchivePace, bytes: number): Promise<void> {
   for (let pass = 0; pass < 3; pass += 1) {
     for (let left = bytes; left > 0; left -= piece) await pace.turn(Math.min(left, piece));
@@ -46,7 +49,7 @@ async function archive(pace: ArchivePace, bytes: number): Promise<void> {
 }
 
 describe('the pace of the archiver', () => {
-  it('spreads what waits over the same time, however much that is', async () => {
+  it('spreads a backlog of any size over the same time', async () => {
     for (const bytes of [8 << 20, 64 << 20, 512 << 20]) {
       const { pace, nowMs } = pacing(bytes);
       await archive(pace, bytes);
@@ -54,32 +57,32 @@ describe('the pace of the archiver', () => {
     }
   });
 
-  it('makes up for time that the process did not get, without ever taking much at once', async () => {
-    const { pace, nowMs, turns } = pacing(16 << 20, { lateMs: 100 });
+  it('catches up after the process was delayed, but still in small steps', async () => {
+    const { pace, nowMs, yields } = pacing(16 << 20, { lateMs: 100 });
     await archive(pace, 16 << 20);
     expect(nowMs() / spreadMs).toBeCloseTo(1, 1);
-    expect(turns()).toBeGreaterThanOrEqual((3 * 16) << 2);
+    expect(yields()).toBeGreaterThanOrEqual((3 * 16) << 2);
   });
 
-  it('rests no longer than a piece is worth where little waits', async () => {
+  it('limits the pause after each chunk if the backlog is small', async () => {
     const { pace, nowMs } = pacing(2 * piece);
     await archive(pace, 2 * piece);
     expect(nowMs()).toBe(6 * 50);
   });
 
-  it('is one for all that is archived at once', async () => {
+  it('is shared by all groups that are archived concurrently', async () => {
     const { pace, nowMs } = pacing(8 << 20);
     await Promise.all(Array.from({ length: 8 }, () => archive(pace, 1 << 20)));
     expect(nowMs()).toBeGreaterThanOrEqual(spreadMs - 50);
   });
 
-  it('lets others have their turn and rests no longer where somebody waits', async () => {
-    const { pace, nowMs, soons } = pacing(1 << 20, { isUrgent: true });
+  it('yields without pausing while a caller is waiting', async () => {
+    const { pace, nowMs, soonCalls } = pacing(1 << 20, { isUrgent: true });
     await archive(pace, 1 << 20);
-    expect([nowMs(), soons()]).toEqual([0, 3 * 4]);
+    expect([nowMs(), soonCalls()]).toEqual([0, 3 * 4]);
   });
 
-  it('goes on after a piece that was empty, with nothing else waiting', async () => {
+  it('continues after an empty chunk, with no other backlog', async () => {
     const { pace, nowMs } = pacing(0);
     await pace.turn(0);
     await archive(pace, piece);

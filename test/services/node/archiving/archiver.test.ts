@@ -1,4 +1,4 @@
-/** Leaders archive what is chosen, whatever the store does. */
+/** Tests that leaders archive their chosen entries, even if the object store is slow or failing. */
 import { describe, expect, it } from 'vitest';
 import { CommandLog, noop } from '../../../../src/protocol/replication/commandLog.ts';
 import type { Command } from '../../../../src/protocol/replication/commandLog.ts';
@@ -18,7 +18,7 @@ import { ByteReader } from '../../../../src/world/bytes.ts';
 import type { Clock } from '../../../../src/world/clock.ts';
 import { memoryDisk } from '../../../../src/world/memoryDisk.ts';
 
-/** A clock that the test moves; its timers run as it passes them. */
+/** A manual clock, whose timers run when the test advances past them. */
 function steppedClock() {
   let nowMs = 0;
   const timers = new Set<{ readonly periodMs: number; readonly run: () => void; dueMs: number }>();
@@ -71,11 +71,11 @@ const leading = (log: CommandLog, commit = log.length): TestReplica => ({
 function archiving(replicas: ReadonlyMap<number, ArchivedReplica>, store: ObjectStore) {
   const { clock, advance } = steppedClock();
   const archive = new Archive(store);
-  const told: string[] = [];
-  const failing = (error: Error | undefined): void => void told.push(error?.message ?? 'works');
+  const reports: string[] = [];
+  const failing = (error: Error | undefined): void => void reports.push(error?.message ?? 'works');
   const archiver = new Archiver({ archive, clock, wallMs: clock.nowMs, replicas, failing });
   for (const group of replicas.keys()) archiver.changed(group);
-  /** Time passes, and what that brings about comes to its end. */
+  /** Advances the clock, and waits until the archiver is idle. */
   const pass = async (ms: number): Promise<void> => {
     for (let passed = 0; passed < ms; passed += 500) advance(500);
     let isIdle = false;
@@ -85,13 +85,13 @@ function archiving(replicas: ReadonlyMap<number, ArchivedReplica>, store: Object
       if (!isIdle) advance(1);
     }
   };
-  return { archive, archiver, pass, told, clock };
+  return { archive, archiver, pass, reports, clock };
 }
 
-/** Its puts take time; gives how many were under way at once, at most. */
+/** Wraps a store so that each put takes `putMs`, and tracks the peak number of concurrent puts. */
 function slowly(inner: ObjectStore, putMs: number) {
   let [now, most] = [0, 0];
-  const slow = { clock: steppedClock().clock, most: () => most };
+  const slow = { clock: steppedClock().clock, peak: () => most };
   const store: ObjectStore = {
     ...inner,
     async put(name, bytes) {
@@ -113,7 +113,7 @@ async function commandsOf(archive: Archive, group: number, last: number): Promis
 }
 
 describe('the archiver', () => {
-  it('archives what is chosen when it is old enough, in one segment, and nothing more', async () => {
+  it('archives chosen entries in one segment once they are old enough, and nothing else', async () => {
     const replica = leading(logOf(12), 9);
     const disk = memoryDisk();
     const { archive, archiver, pass } = archiving(new Map([[7, replica]]), diskStore(disk));
@@ -127,7 +127,7 @@ describe('the archiver', () => {
     expect(await disk.list()).toHaveLength(2);
   });
 
-  it('lets the barriers of leaders wait for a write, unless it is asked, and not for ever', async () => {
+  it('defers leaders’ no-op barriers until a write, an explicit request or a timeout', async () => {
     const replica = leading(CommandLog.of([noop, noop]));
     const disk = memoryDisk();
     const { archiver, pass } = archiving(new Map([[1, replica]]), diskStore(disk));
@@ -147,7 +147,7 @@ describe('the archiver', () => {
     expect(archiver.archivedOf(1)).toBe(5);
   });
 
-  it('archives what is large at once, in more than one segment where it is very large', async () => {
+  it('archives a large backlog at once, in several segments if it is very large', async () => {
     const replica = leading(logOf(100, segmentBytesEnough / 20));
     const disk = memoryDisk();
     const { archive, pass } = archiving(new Map([[1, replica]]), diskStore(disk));
@@ -156,7 +156,7 @@ describe('the archiver', () => {
     expect((await disk.list()).length).toBe(1 + 3);
   });
 
-  it('goes on where another replica left off, and leaves the groups of others alone', async () => {
+  it('continues where another replica left off, and skips groups that it does not serve', async () => {
     const store = diskStore(memoryDisk());
     const log = logOf(30);
     const first = archiving(new Map([[1, leading(log, 20)]]), store);
@@ -179,7 +179,7 @@ describe('the archiver', () => {
     expect([await second.archive.through(2), await second.archive.through(3)]).toEqual([0, 0]);
   });
 
-  it('goes on behind what another leader archived and dropped meanwhile', async () => {
+  it('continues after the slots that another leader archived and truncated in the meantime', async () => {
     const store = diskStore(memoryDisk());
     const log = logOf(30);
     const [one, other] = [leading(log, 10), leading(log, 20)];
@@ -188,11 +188,12 @@ describe('the archiver', () => {
     await archiving(new Map([[1, other]]), store).archiver.request(1);
     one.state = { phase: 'leader', commit: 30, log: log.truncate(20) };
     expect(await first.archiver.request(1)).toBe(30);
-    expect([await commandsOf(first.archive, 1, 30), first.told]).toEqual([log.slice(1), []]);
+    expect([await commandsOf(first.archive, 1, 30), first.reports]).toEqual([log.slice(1), []]);
   });
 
-  // The manifest written last may end before what the other leader was told is listed.
-  it('loses nothing where two archive one group at once', async () => {
+  // The manifest that is written last may end before slots that the other leader already considers
+  // archived.
+  it('loses nothing if two leaders archive one group concurrently', async () => {
     const store = diskStore(memoryDisk());
     const log = logOf(60);
     const leaders = [leading(log, 5), leading(log, 8)];
@@ -207,7 +208,7 @@ describe('the archiver', () => {
     expect(await new Archive(store).verify(1)).toEqual([]);
   });
 
-  it('does not look again at what is archived until it is told of more', async () => {
+  it('does not poll a fully archived replica until it is notified of a change', async () => {
     const replica = leading(logOf(20), 10);
     let looks = 0;
     const watched: ArchivedReplica = {
@@ -235,7 +236,7 @@ describe('the archiver', () => {
     expect(archiver.archivedOf(1)).toBe(0);
   });
 
-  it('waits for a store that fails, tells so once, and catches up when it works', async () => {
+  it('backs off from a failing store, reports the failure once, and catches up when it recovers', async () => {
     const inner = diskStore(memoryDisk());
     let broken = true;
     let puts = 0;
@@ -247,15 +248,15 @@ describe('the archiver', () => {
       },
     };
     const replicas = new Map([[1, leading(logOf(5))]]);
-    const { archiver, pass, told } = archiving(replicas, store);
+    const { archiver, pass, reports } = archiving(replicas, store);
     for (let minute = 0; minute < 10; minute += 1) await pass(60_000);
     expect(archiver.archivedOf(1)).toBe(0);
     expect(puts).toBeGreaterThan(3);
     expect(puts).toBeLessThan(20);
-    expect(told).toEqual(['no such host']);
+    expect(reports).toEqual(['no such host']);
     expect([archiver.failing?.message, archiver.failures]).toEqual(['no such host', puts]);
     expect(archiver.sinceWorkedMs).toBe(600_000);
-    // What another node leads now is that node's to tell.
+    // Once another node leads the group, that node reports its failures.
     replicas.clear();
     await pass(1_000);
     expect(archiver.failing).toBe(undefined);
@@ -263,18 +264,18 @@ describe('the archiver', () => {
     archiver.changed(1);
     broken = false;
     await pass(60_000);
-    expect([archiver.archivedOf(1), told]).toEqual([5, ['no such host', 'works']]);
+    expect([archiver.archivedOf(1), reports]).toEqual([5, ['no such host', 'works']]);
     expect(archiver.failing).toBe(undefined);
     expect(archiver.sinceWorkedMs).toBeLessThan(60_000);
   });
 
-  it('does not go on to tell of a failure in a group that another node leads by then', async () => {
+  it('stops reporting a failure of a group that another node now leads', async () => {
     const put = (): Promise<never> => Promise.reject(new Error('no such host'));
     const store: ObjectStore = { ...diskStore(memoryDisk()), put };
     const replicas = new Map([1, 2, 3, 4, 5, 6].map((group) => [group, leading(logOf(5))]));
     const { archiver, pass } = archiving(replicas, store);
     const begun = pass(2 * segmentAgeMs);
-    // Some are under way, and the others wait for their turn.
+    // Some groups are being archived, and the others are queued.
     for (const [group, replica] of replicas) {
       replica.state = { ...replica.state, phase: 'follower' };
       archiver.changed(group);
@@ -285,30 +286,30 @@ describe('the archiver', () => {
     expect(archiver.failing).toBe(undefined);
   });
 
-  it('says what to do where the archive has lost slots that the log has dropped', async () => {
+  it('explains the remedy if the archive has lost slots that the log has truncated', async () => {
     const replica = leading(logOf(10).truncate(6));
-    const { archive, archiver, pass, told } = archiving(
+    const { archive, archiver, pass, reports } = archiving(
       new Map([[1, replica]]),
       diskStore(memoryDisk()),
     );
     await pass(2 * segmentAgeMs);
-    expect(told[0]).toMatch(
+    expect(reports[0]).toMatch(
       /group 1 has lost slots: it ends at slot 0, .* begin after slot 6.*seeded again/,
     );
     expect([archiver.archivedOf(1), await archive.through(1)]).toEqual([0, 0]);
   });
 
-  it('writes a bounded number of segments at once, and all groups in the end', async () => {
+  it('writes a bounded number of segments at once, and eventually archives all groups', async () => {
     const { store, slow } = slowly(diskStore(memoryDisk()), 100);
     const groups = Array.from({ length: 100 }, (_, i) => [i + 1, leading(logOf(3))] as const);
     const { archiver, clock, pass } = archiving(new Map(groups), store);
     slow.clock = clock;
     await pass(2 * segmentAgeMs);
     expect(groups.every(([group]) => archiver.archivedOf(group) === 3)).toBe(true);
-    expect(slow.most()).toBe(4);
+    expect(slow.peak()).toBe(4);
   });
 
-  it('writes large segments one after the other, and rests between their pieces', async () => {
+  it('writes large segments one at a time, and pauses between their chunks', async () => {
     const { store, slow } = slowly(diskStore(memoryDisk()), 100);
     const large = (): TestReplica => leading(logOf(600, 1_024));
     const groups = [1, 2, 3].map((group) => [group, large()] as const);
@@ -319,12 +320,12 @@ describe('the archiver', () => {
     expect(archiver.slots).toBe(0);
     await pass(500);
     expect(archiver.slots).toBe(3 * 600);
-    expect(slow.most()).toBe(1);
-    // All that waits is spread over this time; what the store takes comes on top.
+    expect(slow.peak()).toBe(1);
+    // The backlog is spread over this time, and the store's latency adds to it.
     expect(clock.nowMs() - dueMs).toBeGreaterThan(0.75 * spreadMs);
   });
 
-  it('keeps the pace for what is left after segments that are listed', async () => {
+  it('keeps its pace for the remaining backlog after some segments have been written', async () => {
     const replica = leading(logOf(700, 64 << 10));
     const { archiver, clock, pass } = archiving(new Map([[1, replica]]), diskStore(memoryDisk()));
     await pass(segmentAgeMs);
@@ -332,7 +333,7 @@ describe('the archiver', () => {
     expect(clock.nowMs()).toBeLessThan(segmentAgeMs + 4 * spreadMs);
   });
 
-  it('rests for nobody who asks for a group now', async () => {
+  it('skips its pauses while a caller waits for a group to be archived', async () => {
     const { store, slow } = slowly(diskStore(memoryDisk()), 1);
     const { archiver, clock, pass } = archiving(new Map([[1, leading(logOf(900, 1_024))]]), store);
     slow.clock = clock;

@@ -1,4 +1,7 @@
-/** A cut that is healed: the links of before stay silent for long, as those of real networks do. */
+/**
+ * Tests recovery from a network partition. As on real networks, the old connections stay silent for
+ * a long time after the partition heals.
+ */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { SteppedRegion } from '../../replica/steppedRegion.ts';
 
@@ -17,7 +20,7 @@ describe('a node that was cut off', () => {
 
   const linksOf = (node: string): number => region.nodes.get(node)!.connectedPeers.length;
 
-  it('knows that it is alone, and is back within a second of its healing', async () => {
+  it('knows that it is isolated, and reconnects within a second after the partition heals', async () => {
     region.cut(away);
     region.deafen(away);
     await region.pass(leaseMs + 2_000);
@@ -36,7 +39,7 @@ describe('a node that was cut off', () => {
     for (const [first, ...others] of commits) expect(others).toEqual([first, first]);
   });
 
-  it('is asked anew by a client whose link stays silent', async () => {
+  it('is reached over a new connection by a client whose old one stays silent', async () => {
     const client = region.client('user', 30_000);
     const write = async (value: string): Promise<number> => {
       let isDone = false;

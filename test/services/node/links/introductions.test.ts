@@ -1,4 +1,7 @@
-/** Nodes that meet: who names the region's history, who takes it over, and who is not heard. */
+/**
+ * Tests handshakes between nodes: which node assigns the region's history ID, which nodes adopt it,
+ * and which nodes are rejected.
+ */
 import { fc, it } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
 import { Introductions } from '../../../../src/services/node/links/introductions.ts';
@@ -16,35 +19,35 @@ async function begun(node: string, fresh: boolean, changed = {}, disk = memoryDi
   const of = { region: { ...region, ...changed }, node, fresh, clock: realClock };
   const own = await OwnIdentity.read({ ...of, disk });
   await own.keep(nothing);
-  const [refused, told]: [string[], string[]] = [[], []];
+  const [refused, announced]: [string[], string[]] = [[], []];
   /** The nodes whose links have closed. */
   const gone = new Set<string>();
   const introductions = new Introductions({
     speaks: (other) => !gone.has(other),
-    ...{ ...of, own, changed: () => void told.push(introductions.terms.history) },
+    ...{ ...of, own, changed: () => void announced.push(introductions.terms.history) },
     refused: (why) => void refused.push(why),
   });
   introductions.begin();
-  return { disk, introductions, refused, told, gone };
+  return { disk, introductions, refused, announced, gone };
 }
 type Node = Awaited<ReturnType<typeof begun>>;
 
-/** What one sends comes to the other, as inbox.ts and guest.ts have it. */
+/** Delivers the handshake of `from` to `to`, in the way that a node's inbound connection does. */
 async function meets({ introductions: to }: Node, { introductions: from }: Node): Promise<void> {
   const { terms } = from;
   const hear = (): void => void to.meet(terms.node, terms);
   if (to.isEarly(terms)) to.later(hear);
   else hear();
-  // What is learned is on the disk a moment later.
+  // Wait until the receiver has persisted what it learned.
   for (let turn = 0; turn < 20; turn += 1) await new Promise((done) => setImmediate(done));
 }
 
 const historyOf = ({ introductions }: Node): string => introductions.terms.history;
 
-describe('nodes that meet', () => {
+describe('nodes that exchange handshakes', () => {
   const pair = fc.tuple(fc.nat({ max: 2 }), fc.nat({ max: 2 }));
   it.prop([fc.boolean(), fc.array(pair, { maxLength: 8 })], { numRuns: 25 })(
-    'give the region one history, in whatever order they meet, new or of before there were any',
+    'agree on one history ID in any order, whether the region is new or predates history IDs',
     async (fresh, order) => {
       const nodes = await Promise.all(ids.map((node) => begun(node, fresh)));
       const all = ids.flatMap((_, i) => ids.map((__, j) => [i, j] as const));
@@ -62,7 +65,7 @@ describe('nodes that meet', () => {
     },
   );
 
-  it('write a new format once all read it and have pinned it, and then need nobody', async () => {
+  it('use a new format once all can read it and have pinned it, and then need no peer to confirm it', async () => {
     const nodes = [await begun('n1', false), await begun('n2', false), await begun('n3', false)];
     const [n1, n2, n3] = nodes as [Node, Node, Node];
     const why = () => n1.introductions.formats.whyNot('transactions');
@@ -91,7 +94,7 @@ describe('nodes that meet', () => {
     [3, 'n3 cannot read'],
     [7, 'once every node has pinned it'],
   ])(
-    'wait for a node that leaves, and reads %i, only as long as it speaks',
+    'wait for a leaving node that reads format %i only while it is connected',
     async (reads, said) => {
       const leaving = {
         nodes: region.nodes.map((node) => ({ ...node, leaving: node.id === 'n3' })),
@@ -118,7 +121,7 @@ describe('nodes that meet', () => {
     },
   );
 
-  it('do not hear a program that reads less than is in use', async () => {
+  it('reject a version that cannot read the format in use', async () => {
     const [n1, n2] = [await begun('n1', true), await begun('n2', false)];
     const behind = { ...n2.introductions.terms, formats: { reads: 3, pinned: 0, inUse: 0 } };
     expect(n1.introductions.meet('n2', behind)).toContain(
@@ -127,14 +130,14 @@ describe('nodes that meet', () => {
     expect(n1.introductions.meet('n3', undefined)).toContain('n3 only reads up to format 0');
   });
 
-  it('go on with all that earlier programs beside them have written', async () => {
+  it('keep using every format that earlier versions among them may have written', async () => {
     const [n1, n2] = [await begun('n1', false), await begun('n2', false)];
     const { formats: _, ...earlier } = n2.introductions.terms;
     for (const node of ['n2', 'n3']) n1.introductions.meet(node, { ...earlier, node });
     await expect.poll(() => n1.introductions.formats.whyNot('streams')).toBeUndefined();
   });
 
-  it('are told one name, however often they meet while it is written', async () => {
+  it('announce only one history ID, however many handshakes arrive while it is being written', async () => {
     const [n1, n2, n3] = [
       await begun('n1', false),
       await begun('n2', false),
@@ -144,10 +147,10 @@ describe('nodes that meet', () => {
       n1.introductions.meet(introductions.terms.node, introductions.terms);
     }
     await meets(n1, n2);
-    expect(new Set(n1.told)).toEqual(new Set([historyOf(n1)]));
+    expect(new Set(n1.announced)).toEqual(new Set([historyOf(n1)]));
   });
 
-  it('do not take over the data of an older region, whoever of it comes first', async () => {
+  it('do not adopt the history ID of an older region, even if its node connects first', async () => {
     const [n1, n2] = [await begun('n1', true), await begun('n2', true)];
     const old = await begun('n3', false);
     const founder = { ...n1.introductions.terms, history: newHistory() };
@@ -166,7 +169,7 @@ describe('nodes that meet', () => {
     expect(n2.introductions.refusals).toEqual(n2.refused);
   });
 
-  it('leave out one with other groups, and tell it once', async () => {
+  it('reject a node with different groups, and report that once', async () => {
     const [n1, n2] = [
       await begun('n1', true),
       await begun('n2', true, { groups: threeNodes(times, 2).groups }),

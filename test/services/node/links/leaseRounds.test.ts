@@ -1,4 +1,7 @@
-/** Rounds of renewals and grants come out as they went in, and are listed only where they changed. */
+/**
+ * Tests the encoding of rounds of lease renewals and grants. A round must decode unchanged, and its
+ * list of groups is sent only when that list has changed.
+ */
 import { fc, it } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
 import type { Ballot } from '../../../../src/protocol/replication/ballot.ts';
@@ -24,7 +27,7 @@ function messageOf(type: LeaseMessage['type'], ballot: Ballot, sentAtMs: number)
     : { type, ballot, from: `n2-${ballot.round}`, sentAtMs };
 }
 
-/** Rounds of groups that stay the same for a while. */
+/** A sequence of rounds, each of which repeats a few times with the same groups. */
 const anyRounds = fc.array(
   fc.record({
     times: fc.integer({ min: 1, max: 3 }),
@@ -56,7 +59,7 @@ const firstOf = (type: LeaseMessage['type'], groups: number, sentAtMs: number): 
 
 describe('rounds of leases', () => {
   it.prop([fc.constantFrom(...types), anyRounds], runs)(
-    'come out as they went in, round after round',
+    'decode to what was encoded, round after round',
     (type, rounds) => {
       const [writer, reader] = [new LeaseWriter(type), new LeaseReader()];
       let sentAtMs = 0;
@@ -72,7 +75,7 @@ describe('rounds of leases', () => {
     },
   );
 
-  it('are not listed again while they stay the same', () => {
+  it('omit the list of groups while it stays the same', () => {
     const writer = new LeaseWriter('renew');
 
     const first = frameOf(writer, firstOf('renew', 2_000, 1));
@@ -84,7 +87,7 @@ describe('rounds of leases', () => {
     expect(fewer.length).toBeGreaterThan(1_000);
   });
 
-  it('carry what was sent at one time only', () => {
+  it('contain only messages with the same send time', () => {
     const writer = new LeaseWriter('renew');
 
     expect(writer.add(1, messageOf('renew', ballots[0]!, 1))).toBe(true);
@@ -92,7 +95,7 @@ describe('rounds of leases', () => {
     expect(read(new LeaseReader(), writer.take())).toHaveLength(1);
   });
 
-  it('are refused where the link did not bring the list that they name', () => {
+  it('are rejected if they refer to a list that the link has not delivered', () => {
     const writer = new LeaseWriter('grant');
     frameOf(writer, firstOf('grant', 3, 1));
 
@@ -101,7 +104,7 @@ describe('rounds of leases', () => {
     expect(() => read(new LeaseReader(), again)).toThrow(Malformed);
   });
 
-  it.prop([fc.uint8Array({ maxLength: 60 })], runs)('are refused where they are noise', (noise) => {
+  it.prop([fc.uint8Array({ maxLength: 60 })], runs)('are rejected as malformed if they are random bytes', (noise) => {
     const from = new ByteReader(noise);
     try {
       new LeaseReader().read(from);

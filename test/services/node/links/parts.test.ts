@@ -1,4 +1,4 @@
-/** Content that is cut for the frames of a link comes out whole, or not at all. */
+/** A message that is split into several frames is reassembled completely, or not at all. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Assembly, contentBytesMax, framesOf } from '../../../../src/services/node/links/parts.ts';
@@ -9,8 +9,8 @@ const large = (bytes: number, fill: number): Buffer => Buffer.alloc(bytes, fill 
 const whole = (assembly: Assembly, frames: readonly Buffer[]): (Buffer | undefined)[] =>
   frames.map((frame) => assembly.add(frame));
 
-describe('parts', () => {
-  it('give back what was cut, between what was not', () => {
+describe('frame parts', () => {
+  it('reassemble split messages, and pass unsplit ones through', () => {
     const assembly = new Assembly();
     for (const size of [1, 4 << 20, (4 << 20) + 1, (9 << 20) + 7, 12 << 20]) {
       const content = large(size, size % 251);
@@ -22,7 +22,7 @@ describe('parts', () => {
     }
   });
 
-  it('give nothing of a content that lacks one, and the next one whole', () => {
+  it('yield nothing for a message with a missing part, and still yield the next message', () => {
     const [one, two] = [framesOf(large(13 << 20, 1)), framesOf(large(13 << 20, 2))];
     fc.assert(
       fc.property(fc.nat(one.length - 1), (lost) => {
@@ -35,7 +35,7 @@ describe('parts', () => {
     );
   });
 
-  it('are not made of what no link takes, nor taken for it', () => {
+  it('are neither produced nor accepted for a message above the size limit', () => {
     expect(framesOf(Buffer.alloc(contentBytesMax + 1))).toEqual([]);
     const [first] = framesOf(large(5 << 20, 1));
     const many = Buffer.from(first!.subarray(0, 16));

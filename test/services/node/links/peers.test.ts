@@ -1,4 +1,4 @@
-/** What leaves over the links to other nodes, on a wire and a clock of the test's own. */
+/** Tests what a node sends over its links to other nodes, using a fake network and clock. */
 import { describe, expect, it } from 'vitest';
 import type { Ballot } from '../../../../src/protocol/replication/ballot.ts';
 import { noop } from '../../../../src/protocol/replication/commandLog.ts';
@@ -21,14 +21,17 @@ const accepted = (length: number): GroupMessage => ({
   length,
 });
 
-/** Peers of n1 that are connected to n2, and the frames that n2 gets after the first. */
+/**
+ * Connects n1 to n2. `frames` collects what n2 receives after the handshake, `turn` runs one event
+ * loop turn, and `connections` counts the calls of the `connected` callback.
+ */
 async function connected(takes = () => true): Promise<{
   peers: Peers;
   turn: () => void;
   frames: Uint8Array[];
-  times: () => number;
+  connections: () => number;
 }> {
-  let times = 0;
+  let connections = 0;
   const frames: Uint8Array[] = [];
   const due: (() => void)[] = [];
   const timer = { cancel: () => undefined };
@@ -59,7 +62,7 @@ async function connected(takes = () => true): Promise<{
       terms: () => termsOf(threeNodes({ leaseMs: 100, driftMs: 0 }), 'n1', ''),
       flushSoon: () => clock.soon(() => made.flush()),
       connected: () => {
-        times += 1;
+        connections += 1;
         done(made);
       },
     });
@@ -68,7 +71,7 @@ async function connected(takes = () => true): Promise<{
   const turn = (): void => {
     for (const run of due.splice(0)) run();
   };
-  return { peers, turn, frames, times: () => times };
+  return { peers, turn, frames, connections: () => connections };
 }
 
 function messagesOf(frame: Uint8Array): { group: number; message: GroupMessage }[] {
@@ -79,7 +82,7 @@ function messagesOf(frame: Uint8Array): { group: number; message: GroupMessage }
 }
 
 describe('Peers', () => {
-  it('sends what was said in one turn in one frame, in order', async () => {
+  it('sends the messages of one turn in one frame, in order', async () => {
     const { peers, turn, frames } = await connected();
 
     for (const slot of [1, 2, 3]) peers.send('n2', 7, accept(slot));
@@ -93,7 +96,7 @@ describe('Peers', () => {
     expect(frames).toHaveLength(1);
   });
 
-  it('leaves out what a later message of the same group overtakes, and nothing else', async () => {
+  it('omits a message that a later one of the same group supersedes, and no others', async () => {
     const { peers, turn, frames } = await connected();
 
     peers.send('n2', 7, commit(1));
@@ -111,7 +114,7 @@ describe('Peers', () => {
     ]);
   });
 
-  it('sends the renewals and grants of all groups together, and lists them once', async () => {
+  it('batches the renewals and grants of all groups, and lists the groups only once', async () => {
     const { peers, turn, frames } = await connected();
 
     for (const sentAtMs of [1, 668]) {
@@ -128,7 +131,7 @@ describe('Peers', () => {
     expect(Math.max(...again)).toBeLessThan(20);
   });
 
-  it('sends in the next turn what the last one left out again', async () => {
+  it('does not suppress a message that repeats one from an earlier turn', async () => {
     const { peers, turn, frames } = await connected();
 
     peers.send('n2', 7, commit(1));
@@ -153,20 +156,20 @@ describe('Peers', () => {
     expect(frames.flatMap(messagesOf)).toHaveLength(4);
   });
 
-  // What a full link did not take counts as sent, and at rest nobody says it again.
-  it('tells that something may be lost once a link takes more that did not', async () => {
+  // A message that a full link dropped counts as sent, and an idle group would never resend it.
+  it('reports possible message loss once a full link accepts frames again', async () => {
     let takes = true;
-    const { peers, turn, frames, times } = await connected(() => takes);
+    const { peers, turn, frames, connections } = await connected(() => takes);
     const said = (slot: number): unknown => {
       peers.send('n2', 1, commit(slot));
       turn();
-      return [frames.length, times()];
+      return [frames.length, connections()];
     };
     expect(said(1)).toEqual([1, 1]);
     takes = false;
     expect(said(2)).toEqual([1, 1]);
     takes = true;
-    // Its terms go once more, too.
+    // The handshake is also sent again.
     expect(said(3)).toEqual([3, 2]);
     expect(said(4)).toEqual([4, 2]);
   });

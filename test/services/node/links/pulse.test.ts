@@ -1,14 +1,17 @@
-/** Links on which nothing comes through are given up; those of nodes that cannot answer ever more rarely. */
+/**
+ * A link that delivers nothing is closed. The timeout grows for a peer that never answers
+ * heartbeats.
+ */
 import { expect, it } from 'vitest';
 import { Pulse } from '../../../../src/services/node/links/pulse.ts';
 
-/** Beats until a link is given up. */
+/** Returns the number of unanswered heartbeats after which a new link is closed. */
 function beatsOf(pulse: Pulse): number {
   pulse.begin();
   for (let beat = 1; ; beat += 1) if (!pulse.next()) return beat;
 }
 
-it('gives a link up on which nothing was ever answered, and has more patience with the next', () => {
+it('closes a link that never answered, and waits longer for the next one', () => {
   const pulse = new Pulse();
   const silent = [1, 2, 3, 4, 5, 6].map(() => beatsOf(pulse));
   expect(silent).toEqual([5, 9, 17, 33, 61, 61]);
@@ -16,7 +19,7 @@ it('gives a link up on which nothing was ever answered, and has more patience wi
   expect(beatsOf(pulse)).toBe(5);
 });
 
-it('takes one for silent that has answered on this link, and then misses a second of beats', () => {
+it('considers a peer silent if it has answered on this link and then misses a second of heartbeats', () => {
   const pulse = new Pulse();
   const silences = (): boolean[] => [1, 2, 3].map(() => pulse.next() && pulse.hasFallenSilent);
   expect(silences()).toEqual([false, false, false]);
