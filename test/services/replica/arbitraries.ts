@@ -1,4 +1,4 @@
-/** Arbitrary ballots, commands, messages and requests, as the codecs take them. */
+/** Generators of ballots, commands, messages and requests that are valid for the codecs. */
 import fc from 'fast-check';
 import type { Ballot } from '../../../src/protocol/replication/ballot.ts';
 import { noop } from '../../../src/protocol/replication/commandLog.ts';
@@ -12,7 +12,7 @@ const text = fc
   .string({ unit: 'binary', maxLength: 12 })
   .filter((value) => !/\p{Surrogate}/u.test(value));
 const value = fc.option(text, { nil: null });
-/** A write has one. */
+/** The idempotency token of a write, which is never empty. */
 const token = text.map((rest) => `t${rest}`);
 const replica = fc.constantFrom('n1-1', 'n2-1', 'n3-7');
 

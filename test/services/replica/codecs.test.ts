@@ -1,4 +1,4 @@
-/** What goes over links and into logs comes back as it was, and bytes that are none are refused. */
+/** Messages and requests decode to exactly what was encoded, and invalid bytes are rejected. */
 import { fc, it } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
 import { readHello, writeHello } from '../../../src/services/requests/hello.ts';
@@ -21,7 +21,7 @@ function written(write: (to: ByteWriter) => void): Buffer {
   return to.take();
 }
 
-/** Reads until the bytes end; what is refused is `Malformed`. */
+/** Reads until the bytes end. The only error allowed is `Malformed`. */
 function readAll(bytes: Uint8Array, read: (from: ByteReader) => unknown): void {
   const from = new ByteReader(bytes);
   try {
@@ -35,7 +35,7 @@ const readers = { readMessage, readRequest, readResponse };
 
 describe('codecs', () => {
   it.prop([fc.array(fc.tuple(fc.nat(), anyMessage))], runs)(
-    'give messages back as they were, one after the other',
+    'round-trip a sequence of messages',
     (messages) => {
       const bytes = written((to) => {
         for (const [group, message] of messages) writeMessage(to, group, message);
@@ -48,14 +48,14 @@ describe('codecs', () => {
     },
   );
 
-  it.prop([anyRequest, anyResponse], runs)('give requests and answers back', (asked, answer) => {
+  it.prop([anyRequest, anyResponse], runs)('round-trip requests and responses', (asked, answer) => {
     expect(readRequest(new ByteReader(written((to) => writeRequest(to, asked))))).toEqual(asked);
     const bytes = written((to) => writeResponse(to, answer));
     expect(readResponse(new ByteReader(bytes))).toEqual(answer);
   });
 
   it.prop([fc.constantFrom('peer', 'client'), fc.string(), fc.string()], runs)(
-    'give a greeting back',
+    'round-trip a hello message',
     (role, region, from) => {
       const clean = (text: string): string => Buffer.from(text).toString();
       const hello = { role, region: clean(region), from: clean(from) } as const;
@@ -63,7 +63,7 @@ describe('codecs', () => {
     },
   );
 
-  it.each(Object.entries(readers))('refuse noise: %s', (_, read) => {
+  it.each(Object.entries(readers))('reject random bytes cleanly: %s', (_, read) => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (noise) => {
         readAll(noise, read);
@@ -76,7 +76,7 @@ describe('codecs', () => {
   it.prop(
     [fc.array(anyMessage, { minLength: 1 }), fc.nat(), fc.integer({ min: 1, max: 255 })],
     runs,
-  )('read damaged messages as others, or refuse them', (messages, place, change) => {
+  )('decode corrupted messages as other messages, or reject them', (messages, place, change) => {
     const bytes = written((to) => {
       for (const message of messages) writeMessage(to, 1, message);
     });
@@ -86,7 +86,7 @@ describe('codecs', () => {
     readAll(bytes.subarray(0, at), readMessage);
   });
 
-  it('refuses numbers that no number holds exactly, and more than it was given', () => {
+  it('reject integers beyond the safe range, and lengths beyond the input', () => {
     const many = Uint8Array.of(0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x7f);
     expect(() => new ByteReader(many).count()).toThrow(Malformed);
     expect(() => new ByteReader(Uint8Array.of(5, 65)).text()).toThrow('a string is truncated');

@@ -1,4 +1,7 @@
-/** How a leader ends, and how it does not: by what others have promised, not by what it asked before. */
+/**
+ * A leader is deposed by the promise of a higher ballot, but not by late answers to questions that
+ * it asked before it won.
+ */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { Ballot } from '../../../src/protocol/replication/ballot.ts';
 import { noBallot } from '../../../src/protocol/replication/ballot.ts';
@@ -37,7 +40,7 @@ afterEach(() => storage.close());
 const receive = (message: GroupMessage, node: string): void =>
   replica.receive(message, node, nowMs);
 
-/** Time passes until then. */
+/** Advances time until the condition holds. */
 async function until(isThere: () => boolean): Promise<void> {
   while (!isThere()) {
     await new Promise((turn) => setImmediate(turn));
@@ -65,8 +68,9 @@ async function win(): Promise<void> {
   await until(() => replica.state.phase === 'leader');
 }
 
-// Clients would ask it again without a pause, and nobody else, while the others serve.
-it('names nobody, rather than itself, once it has promised another ballot', async () => {
+// Otherwise clients would retry this replica in a tight loop, and never try the others, which are
+// serving.
+it('names no leader, rather than itself, once it has promised another ballot', async () => {
   await stand();
   await win();
   expect(replica.leader).toBe('n1-1');
@@ -76,8 +80,8 @@ it('names nobody, rather than itself, once it has promised another ballot', asyn
   expect([replica.state.phase, replica.leader]).toEqual(['leader', '']);
 });
 
-// On a machine with too much to do each answer comes late, and no leader would ever serve.
-it('leads on when it is told late that nobody hears a leader', async () => {
+// On an overloaded machine every answer is late, so no leader would ever get to serve.
+it('keeps leading after a late answer that a member hears no leader', async () => {
   await stand();
   const before = questions().length;
   await until(() => questions().length > before);

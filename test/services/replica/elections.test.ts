@@ -1,4 +1,7 @@
-/** Elections of many groups at once take turns. */
+/**
+ * When many groups need an election at once, a node runs only a limited number of them
+ * concurrently.
+ */
 import { describe, expect, it } from 'vitest';
 import { init } from '../../../src/protocol/membership/state.ts';
 import type { State } from '../../../src/protocol/membership/state.ts';
@@ -9,7 +12,10 @@ const members = ['n1-1', 'n2-1', 'n3-1'];
 const first = { epoch: 1, members, storage: members };
 const groups = 3 * electionsMax;
 
-/** A node of many groups on a clock of the test's own, and which of them have begun. */
+/**
+ * Simulates a node with many groups on a manual clock. `started` lists the groups whose election
+ * has started.
+ */
 function node() {
   let nowMs = 0;
   let due: { readonly atMs: number; readonly run: () => void }[] = [];
@@ -24,7 +30,7 @@ function node() {
     soon: (run) => run(),
   };
   const states = new Map<number, State>();
-  const begun: number[] = [];
+  const started: number[] = [];
   const elections = new Elections(clock);
   for (let group = 1; group <= groups; group += 1) {
     states.set(group, init({ id: 'n1-1', leaseMs: 2_000, driftMs: 100 }, first));
@@ -34,11 +40,11 @@ function node() {
   };
   return {
     elections,
-    begun,
+    started,
     change,
-    stand(group: number): void {
+    campaign(group: number): void {
       const elect = (): void => {
-        begun.push(group);
+        started.push(group);
         change(group, { phase: 'candidate' });
       };
       elections.stand(group, { state: () => states.get(group)!, elect });
@@ -55,59 +61,59 @@ function node() {
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, i) => i + 1);
 
 describe('elections', () => {
-  // All groups of a region that stand for election together, and again after 300 ms, elect nobody
-  // on a busy machine.
-  it('begin as many as may run at once, and the others as those get done', () => {
-    const { stand, begun, change, advance } = node();
+  // If all groups of a region campaign together, and again every 300 ms, a busy machine elects no
+  // leader at all.
+  it('start up to the concurrency limit, and the others start as those finish', () => {
+    const { campaign, started, change, advance } = node();
 
-    for (const group of upTo(groups)) stand(group);
-    expect(begun).toEqual(upTo(electionsMax));
+    for (const group of upTo(groups)) campaign(group);
+    expect(started).toEqual(upTo(electionsMax));
     for (const group of upTo(10)) change(group, { phase: 'leader' });
     advance(10);
 
-    expect(begun).toEqual(upTo(electionsMax + 10));
+    expect(started).toEqual(upTo(electionsMax + 10));
   });
 
-  it('make room for others where they come to nothing', () => {
-    const { stand, begun, advance } = node();
-    for (const group of upTo(groups)) stand(group);
+  it('stop counting toward the limit if they do not succeed in time', () => {
+    const { campaign, started, advance } = node();
+    for (const group of upTo(groups)) campaign(group);
 
     for (let passed = 0; passed < 1_000; passed += 10) advance(10);
 
-    expect(begun).toEqual(upTo(groups));
+    expect(started).toEqual(upTo(groups));
   });
 
-  it('are not begun where another one stands meanwhile', () => {
-    const { stand, begun, change, advance } = node();
-    for (const group of upTo(electionsMax + 2)) stand(group);
+  it('do not start if another replica has campaigned in the meantime', () => {
+    const { campaign, started, change, advance } = node();
+    for (const group of upTo(electionsMax + 2)) campaign(group);
 
     change(electionsMax + 1, { promised: { epoch: 1, round: 1, replica: 'n2-1' } });
     for (const group of upTo(electionsMax)) change(group, { phase: 'leader' });
     advance(10);
 
-    expect(begun).toEqual([...upTo(electionsMax), electionsMax + 2]);
+    expect(started).toEqual([...upTo(electionsMax), electionsMax + 2]);
   });
 
-  it('begin none after the end', () => {
-    const { elections, stand, begun, change, advance } = node();
-    for (const group of upTo(groups)) stand(group);
+  it('do not start after the scheduler is closed', () => {
+    const { elections, campaign, started, change, advance } = node();
+    for (const group of upTo(groups)) campaign(group);
 
     elections.close();
     for (const group of upTo(electionsMax)) change(group, { phase: 'leader' });
     advance(1_000);
 
-    expect(begun).toHaveLength(electionsMax);
+    expect(started).toHaveLength(electionsMax);
   });
 
-  it('are not begun for a replica that has ended', () => {
-    const { elections, stand, begun, change, advance } = node();
-    for (let group = 1; group <= groups; group += 1) stand(group);
+  it('do not start for a replica that has been removed', () => {
+    const { elections, campaign, started, change, advance } = node();
+    for (let group = 1; group <= groups; group += 1) campaign(group);
     const gone = electionsMax + 1;
     elections.leave(gone);
     for (const group of upTo(electionsMax)) change(group, { phase: 'leader' });
     advance(20);
-    expect(begun).toContain(gone + 1);
-    expect(begun).not.toContain(gone);
+    expect(started).toContain(gone + 1);
+    expect(started).not.toContain(gone);
     elections.close();
   });
 });

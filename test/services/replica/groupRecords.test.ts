@@ -1,4 +1,7 @@
-/** A group's records add up to its image, whatever the protocol did to it. */
+/**
+ * Replaying a group's log records reproduces its durable image, after any sequence of protocol
+ * changes.
+ */
 import { fc, it } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
 import { compareBallots, noBallot } from '../../../src/protocol/replication/ballot.ts';
@@ -47,7 +50,7 @@ const plain = ({ promised, logBallot, log }: Image) => ({ promised, logBallot, l
 
 describe('the records of a group', () => {
   it.prop([fc.array(change, { maxLength: 30 })], { seed, numRuns: 500 })(
-    'add up to its image',
+    'reproduce its image',
     (changes) => {
       const reader = new ImageReader();
       let image: Image = init(group);
@@ -60,7 +63,7 @@ describe('the records of a group', () => {
     },
   );
 
-  it('begin again with another replica, which takes over what it copied', () => {
+  it('start over for a new replica, which adopts the entries that it copied', () => {
     const reader = new ImageReader();
     reader.add(onlyOf(recordsOf(init(group), { ...init(group), promised: ballot(0, 3) }, 0)));
     expect([reader.replica, inFirstEpoch(reader.image).promised]).toEqual([
@@ -79,7 +82,7 @@ describe('the records of a group', () => {
     expect([plain(reader.image), record.body.length < 10]).toEqual([plain(entered), true]);
   });
 
-  it('are refused where they do not follow one another', () => {
+  it('are rejected if they are not consecutive, or are malformed', () => {
     const log = CommandLog.of([{ kind: 'noop' }, { kind: 'noop' }]);
     const before = { ...init(group), log: CommandLog.of([{ kind: 'noop' }]) };
     const after = { ...before, log: before.log.append({ kind: 'noop' }) };
@@ -98,9 +101,9 @@ describe('the records of a group', () => {
   });
 });
 
-describe('tokens', () => {
+describe('idempotency tokens', () => {
   it.prop([fc.array(change, { maxLength: 30 })], { seed, numRuns: 500 })(
-    'are known where their writes stand in the log, and nowhere else',
+    'map to the slots of their writes in the log, and to no others',
     (changes) => {
       const tokens = new Tokens();
       let image: Image = init(group);

@@ -1,6 +1,6 @@
 /**
- * Truncation on disk and in memory: whatever leaves by the rule, what is read back is the image as it
- * was, and every token of a write is known that was known.
+ * Tests log truncation on disk and in memory. Whichever records the truncation rule removes,
+ * reading the rest must reproduce the replica's durable image and all of its idempotency tokens.
  */
 import { fc, it } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
@@ -36,9 +36,12 @@ type Act =
       readonly keep: number;
       readonly commands: readonly Command[];
     }
-  /** More is known to be chosen, and more of that is needed no more. */
+  /**
+   * `learn` advances the commit index, and `forget` the truncation point, by `share` of the
+   * possible distance.
+   */
   | { readonly kind: 'learn' | 'forget' | 'restart'; readonly share: number }
-  /** An image is written, and of the oldest records so many leave as may, or some fewer. */
+  /** Writes a checkpoint, and removes `share` of the oldest records that may be removed. */
   | { readonly kind: 'drop'; readonly share: number };
 
 const share = fc.double({ min: 0, max: 1, noNaN: true });
@@ -58,7 +61,7 @@ const act: fc.Arbitrary<Act> = fc.oneof(
   fc.record({ kind: fc.constantFrom('drop' as const, 'restart' as const), share }),
 );
 
-/** A replica's image, and the records of it that are still on the disk. */
+/** A replica's image, together with those of its records that are still on disk. */
 class Kept {
   image: Image = init(group);
   records: GroupRecord[] = [];
@@ -109,7 +112,7 @@ class Kept {
     this.tokens.follow(after.log, this.commit);
   }
 
-  /** No token is used twice, as clients have it. */
+  /** Gives each write a unique idempotency token, as clients do. */
   #named(command: Command): Command {
     if (command.kind !== 'write') return command;
     return { ...command, call: `t${(this.#serial += 1)}` };
@@ -137,9 +140,9 @@ class Kept {
   }
 }
 
-describe('the records of a group whose oldest have left', () => {
+describe('the records of a group after truncation', () => {
   it.prop([fc.array(act, { maxLength: 40 })], { seed, numRuns })(
-    'add up to its image, and tell the tokens of slots that it lacks',
+    'reproduce its image, and the idempotency tokens of the truncated slots',
     (acts) => {
       const kept = new Kept();
       for (const next of acts) {
@@ -157,20 +160,20 @@ describe('the records of a group whose oldest have left', () => {
     },
   );
 
-  // Records of a replica that took up behind a copy begin with nothing.
-  it('begin behind a copy, with what was copied after it', () => {
+  // A replica that started from a snapshot has no records for the slots before it.
+  it('start after a snapshot, and continue with the entries copied after it', () => {
     const reader = new ImageReader();
     reader.add(replicaRecord('a-2'));
     const tokens = [{ token: 't', slot: 7 }];
     const facts = { promised: noBallot, logBallot: noBallot, base: 9, kept: 9, tokens };
     reader.add(imageRecord({ replica: 'a-2', ...facts, configuration }));
     reader.add(copyRecord(9, [noop, noop]));
-    const { log, kept, tokens: known } = reader.image;
-    expect([log.base, log.length, kept, known]).toEqual([9, 11, 9, tokens]);
+    const { log, kept: commit, tokens: known } = reader.image;
+    expect([log.base, log.length, commit, known]).toEqual([9, 11, 9, tokens]);
   });
 
-  // The next change may begin at the very slot where the first one was cut off.
-  it('take nothing of a large change that a crash cut off for a part of the next one', () => {
+  // The next change may start at exactly the slot where the first one was interrupted.
+  it('do not mistake part of a large change that a crash interrupted for part of the next one', () => {
     const value = 'x'.repeat(1 << 20);
     const command = (call: string): Command => ({ kind: 'write', call, key: 'k', value });
     const commands = Array.from({ length: 9 }, () => command('b'));
@@ -187,7 +190,7 @@ describe('the records of a group whose oldest have left', () => {
     expect(kept.read().log.slice(1)).toEqual(kept.image.log.slice(1));
   });
 
-  it('begin with an image behind slots that it does not tell, and that are needed no more', () => {
+  it('may start with a checkpoint that precedes missing slots, if those are no longer needed', () => {
     const write = (slot: number): GroupRecord => {
       const log = CommandLog.of(Array.from({ length: slot }, () => noop));
       const before = { promised: noBallot, logBallot: noBallot, log: log.truncate(0) };
@@ -202,7 +205,8 @@ describe('the records of a group whose oldest have left', () => {
     };
     const reader = new ImageReader();
 
-    // Slot 2 was written before the first image, and has left with what stood there.
+    // The record of slot 2 was written before the first checkpoint, and was removed with the other
+    // old records.
     reader.add(imageRecord({ ...facts, base: 1, kept: 1 }));
     reader.add(write(2));
     reader.add(imageRecord({ ...facts, base: 2, kept: 2 }));
@@ -210,7 +214,7 @@ describe('the records of a group whose oldest have left', () => {
     expect(reader.image.log).toMatchObject({ base: 2, length: 3 });
   });
 
-  it('are refused where a slot is missing that was needed', () => {
+  it('are rejected if a slot that is still needed is missing', () => {
     const kept = new Kept();
     for (let slot = 1; slot <= 4; slot += 1) {
       kept.take({ kind: 'append', command: { kind: 'noop' } });
@@ -224,7 +228,7 @@ describe('the records of a group whose oldest have left', () => {
     expect(() => kept.read()).toThrow(Malformed);
   });
 
-  it('tell large changes in several records, which count together or not at all', () => {
+  it('store a large change in several records, which take effect together or not at all', () => {
     const value = 'x'.repeat(1 << 20);
     const command = (call: string): Command => ({ kind: 'write', call, key: 'k', value });
     const kept = new Kept();

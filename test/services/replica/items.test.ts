@@ -1,4 +1,7 @@
-/** The applied state of a group, and its copy at exactly one slot, whatever is applied together. */
+/**
+ * Tests a group's applied items, and checksums that must reflect exactly one slot, however the
+ * entries are batched.
+ */
 import { fc, it as prop } from '@fast-check/vitest';
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { Command } from '../../../src/protocol/replication/commandLog.ts';
@@ -24,7 +27,7 @@ const begin = async (): Promise<void> => {
 };
 beforeEach(begin);
 
-/** What a copy is at a slot that nothing was applied beyond. */
+/** Returns the checksum of a store that has applied exactly the slots up to `slot`. */
 async function sumAt(slot: number): Promise<string> {
   const plain = await ItemStore.open(await memoryEngine(), { pendingBytesMax: 1 << 20 });
   if (slot > 0) new Items(plain, group, () => 0).apply(1, writes(1, slot));
@@ -41,11 +44,11 @@ it('writes all keys of an entry', () => {
   expect(['k', 'old', 'new'].map((key) => items.get(key))).toEqual(['v', null, 'k']);
 });
 
-describe('a copy at a slot', () => {
+describe('a checksum at a slot', () => {
   prop.prop(
     [fc.array(fc.integer({ min: 1, max: 9 }), { minLength: 1, maxLength: 8 }), fc.nat(40)],
     { seed: Number(process.env['BISIM_SEED'] ?? 1), numRuns: 60 },
-  )('is read exactly there, though slots are applied many at once', async (batches, at) => {
+  )('is computed at exactly that slot, although slots are applied in batches', async (batches, at) => {
     await begin();
     const { reading, late } = items.mark(at);
     let last = 0;
@@ -61,13 +64,13 @@ describe('a copy at a slot', () => {
     expect((await store.checksum(group)).sum).toBe(await sumAt(last));
   });
 
-  it('is read at once where the replica stands there, and not where it has passed', async () => {
+  it('is computed at once if the replica is at that slot, and not if it has passed it', async () => {
     items.apply(1, writes(1, 6));
     expect(await items.mark(5).reading).toEqual({ kind: 'passed', applied: 6 });
     expect(await items.mark(6).reading).toMatchObject({ slot: 6, sum: await sumAt(6) });
   });
 
-  it('is waited for by the last who asked alone', async () => {
+  it('is pending only for the most recent request', async () => {
     const first = items.mark(4);
     const second = items.mark(3);
     items.apply(1, writes(1, 6));
@@ -75,22 +78,22 @@ describe('a copy at a slot', () => {
     expect(await second.reading).toMatchObject({ kind: 'read', slot: 3, sum: await sumAt(3) });
   });
 
-  describe('where items come as a whole from elsewhere', () => {
+  describe('when a snapshot is installed', () => {
     async function* none() {}
 
-    it('is passed if they are beyond it', async () => {
+    it('is reported as passed if the snapshot is beyond that slot', async () => {
       const { reading } = items.mark(4);
       await items.install(9, none());
       expect(await reading).toEqual({ kind: 'passed', applied: 9 });
     });
 
-    it('is read if they are of that slot', async () => {
+    it('is computed if the snapshot is at that slot', async () => {
       const { reading } = items.mark(9);
       await items.install(9, none());
       expect(await reading).toMatchObject({ kind: 'read', slot: 9, items: 0 });
     });
 
-    it('is waited for if they are not as far', async () => {
+    it('stays pending if the snapshot is before that slot', async () => {
       const { reading } = items.mark(10);
       await items.install(9, none());
       items.apply(10, writes(10, 11));
@@ -98,7 +101,7 @@ describe('a copy at a slot', () => {
     });
   });
 
-  it('that is damaged says so', async () => {
+  it('reports damaged items', async () => {
     const engine = await memoryEngine();
     const damaged = await ItemStore.open(engine, { pendingBytesMax: 1 << 20 });
     const copy = new Items(damaged, group, () => 0);
@@ -112,7 +115,7 @@ describe('a copy at a slot', () => {
     expect(await copy.mark(3).reading).toMatchObject({ kind: 'damaged' });
   });
 
-  it('that cannot be read for another reason is not called damaged', async () => {
+  it('does not report other read errors as damage', async () => {
     const why = 'IO error: items/000005.ldb: Too many open files';
     const copy = { checksum: () => Promise.reject(new Error(why)), close: () => Promise.resolve() };
     const reading = await new Promise((answer) => {

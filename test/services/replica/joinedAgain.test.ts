@@ -1,4 +1,7 @@
-/** A member that its leader asks to join again, and that can only say why it does not. */
+/**
+ * Tests how a member responds to a leader's prepare when it cannot simply promise: it has already
+ * joined, or has promised a higher ballot.
+ */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { Ballot } from '../../../src/protocol/replication/ballot.ts';
 import { Hosting } from '../../../src/services/node/hosting/hosting.ts';
@@ -32,7 +35,7 @@ beforeEach(async () => {
 });
 afterEach(() => storage.close());
 
-/** What the replica sends of this type once a message has come. */
+/** Delivers a message, and returns the replica's response of the given type, if there is one. */
 async function answered(message: GroupMessage, type: GroupMessage['type']): Promise<GroupMessage> {
   sent.length = 0;
   replica.receive(message, 'n1', realClock.nowMs());
@@ -45,8 +48,9 @@ async function answered(message: GroupMessage, type: GroupMessage['type']): Prom
 
 const prepare = { type: 'prepare', ballot, commit: 0 } as const;
 
-// Else it gets no slot of this ballot any more, and the group goes on with one copy less.
-it('tells once more how far it is where it has joined', async () => {
+// Otherwise the member would receive no more slots of this ballot, and the group would run with one
+// replica fewer.
+it('acknowledges its log length again if it has already joined', async () => {
   await answered(prepare, 'promise');
   const join = { ballot, to: 'n2-1', start: 0, entries: [{ kind: 'noop' }] } as const;
   const lost = await answered({ type: 'join', ...join }, 'accepted');
@@ -55,7 +59,7 @@ it('tells once more how far it is where it has joined', async () => {
   expect(await answered(prepare, 'accepted')).toEqual(lost);
 });
 
-it('tells which greater ballot it has promised to another replica', async () => {
+it('reports a higher ballot that it has promised to another replica', async () => {
   const greater: Ballot = { epoch: 1, round: 1, replica: 'n3-1' };
   await answered({ ...prepare, ballot: greater }, 'promise');
 
@@ -63,8 +67,9 @@ it('tells which greater ballot it has promised to another replica', async () => 
   expect(replica.state.promised).toEqual(greater);
 });
 
-// Whoever counts promises for a ballot counts logs: one without its log is none.
-it('tells the replica of that ballot nothing but its whole promise', async () => {
+// The owner of a ballot counts promises as votes, and a promise without its log is not a valid
+// vote.
+it('sends the owner of that higher ballot no promise without its log', async () => {
   await answered({ ...prepare, ballot: { ...ballot, round: 2 } }, 'promise');
 
   expect(await answered(prepare, 'promise')).toBeUndefined();

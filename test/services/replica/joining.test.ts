@@ -1,4 +1,4 @@
-/** A join leaves out what is chosen and can be copied, and nothing else. */
+/** A join message omits only entries that are chosen, which the member can copy separately. */
 import { describe, expect, it } from 'vitest';
 import { trimmed } from '../../../src/services/replica/joining.ts';
 
@@ -9,7 +9,7 @@ const entries = Array.from({ length: 9 }, () => command);
 const join = { type: 'join', ballot, to: 'b', start: 1, entries } as const;
 
 describe('a join', () => {
-  it('waits for a copy where it brings much that is chosen, and goes without that', () => {
+  it('waits for a copy if it would carry many chosen entries, and then omits them', () => {
     expect(trimmed(join, 0, 10)).toBe(undefined);
     expect(trimmed(join, 3, 10)).toBe(undefined);
     const rest = trimmed(join, 9, 10);
@@ -17,8 +17,9 @@ describe('a join', () => {
     expect(trimmed(join, 12, 10)?.entries.length).toBe(0);
   });
 
-  // A join that waits for a copy of it waits for ever: copies hold only what is chosen.
-  it('brings what is not chosen, however large, since nothing else does', () => {
+  // A join that waited for a copy of these entries would wait forever, because copies contain only
+  // chosen entries.
+  it('carries unchosen entries, however large, since no other message does', () => {
     expect(trimmed(join, 0, 1)).toBe(join);
     expect(trimmed(join, 7, 1)).toBe(join);
     expect(trimmed(join, 7, 3)?.start).toBe(3);

@@ -1,6 +1,6 @@
 /**
- * Requests that arrive when their client has long been told otherwise, and leaders that wake up in a
- * world that went on without them.
+ * Tests requests that arrive long after their client has received an outcome, and leaders that
+ * resume after they have been replaced.
  */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { usualLimits } from '../../../src/services/replica/limits.ts';
@@ -27,7 +27,7 @@ afterEach(async () => {
   await region.close();
 });
 
-/** What comes of an operation, while time passes. */
+/** Advances time until the operation settles, and returns its result or error. */
 async function outcomeOf<T>(work: Promise<T>): Promise<T | Error> {
   let ended = false;
   const outcome = work.catch((error: Error) => error).finally(() => (ended = true));
@@ -41,7 +41,9 @@ function leader(): string {
   return serving ?? '';
 }
 
-/** Hands the group over until this node leads it again, or, without one, another than now. */
+/**
+ * Hands leadership over until `to` is the leader or, without `to`, until the leader has changed.
+ */
 async function handOver(to?: string): Promise<void> {
   const from = leader();
   for (let tries = 0; tries < 30 && leader() !== to; tries += 1) {
@@ -52,8 +54,8 @@ async function handOver(to?: string): Promise<void> {
   expect(leader()).toBe(to);
 }
 
-describe('a write that a leader gets late', () => {
-  it('is not told to have failed by another leader, and is not written when it arrives', async () => {
+describe('a write that reaches a leader late', () => {
+  it('is not reported as failed by another leader, and is not applied when it arrives', async () => {
     expect(await outcomeOf(client.put('k', 'a'))).toBeUndefined();
     const first = leader();
     region.delay('late', first);
@@ -61,7 +63,7 @@ describe('a write that a leader gets late', () => {
     await handOver();
     const outcome = await writing;
     await handOver(first);
-    // From now on it would hold.
+    // From now on, the condition of the delayed write would hold.
     expect(await outcomeOf(other.put('k', 'b'))).toBeUndefined();
     region.release();
     await region.pass(1_000);
@@ -72,13 +74,13 @@ describe('a write that a leader gets late', () => {
 });
 
 describe('a leader whose machine was suspended', () => {
-  it('gives no old value when it wakes, though its clock stood still', async () => {
+  it('returns no stale value when it resumes, although its clock was stopped', async () => {
     expect(await outcomeOf(client.put('k', 'old'))).toBeUndefined();
     const first = leader();
     const reading = region.client('reading', timeoutMs);
     expect(await outcomeOf(reading.get('k'))).toBe('old');
     region.suspend(first);
-    // It is asked for the value as soon as it wakes, before it hears of others.
+    // The read will arrive as soon as the leader resumes, before it hears from other members.
     await region.pass(leaseMs + 3_000);
     expect(await outcomeOf(client.put('k', 'new'))).toBeUndefined();
     const seen = outcomeOf(reading.get('k'));
@@ -90,11 +92,11 @@ describe('a leader whose machine was suspended', () => {
 });
 
 describe('a client whose machine was suspended', () => {
-  it('does not write again what is forgotten to have been written', async () => {
+  it('does not repeat a write whose idempotency token has been evicted', async () => {
     expect(await outcomeOf(client.put('k', 'first'))).toBeUndefined();
     region.suspend('late');
     const writing = client.put('k', 'old').catch((error: Error) => error);
-    // It leaves, and no answer comes.
+    // The request is delivered, but its response is not.
     await region.pass(100);
     expect(await outcomeOf(other.get('k'))).toBe('old');
     region.cut('late');
@@ -109,7 +111,7 @@ describe('a client whose machine was suspended', () => {
 });
 
 describe('a leader whose group is dropped', () => {
-  it('applies no write that becomes durable afterwards: its items are gone by then', async () => {
+  it('applies no write that becomes durable afterwards, because its items are gone by then', async () => {
     const replica = region.nodes.get(leader())!.replicas.get(group)!;
     const { commit } = replica.state;
     replica.calls.put({ token: 'a call', key: 'k', value: 'v' }, () => undefined);
@@ -120,7 +122,7 @@ describe('a leader whose group is dropped', () => {
     expect(replica.state.commit).toBe(commit);
   });
 
-  it('takes no write that was about to come, as that of a split may', async () => {
+  it('rejects a write that was already on its way, such as that of a split', async () => {
     const replica = region.nodes.get(leader())!.replicas.get(group)!;
     const { log } = replica.state;
     await replica.close();

@@ -1,8 +1,11 @@
-/** Which rounds of leases a replica takes its share of. */
+/**
+ * Tests when a replica invalidates the repeating lease rounds, so that the next ones are processed
+ * individually.
+ */
 import { expect, it } from 'vitest';
 import { LeaseRound, LeaseRounds, LeaseShares } from '../../../src/services/replica/leaseShares.ts';
 
-it('has rounds taken one by one once a former leader renews its lease late', () => {
+it('invalidates the rounds when a former leader’s renewal arrives late', () => {
   const rounds = new LeaseRounds();
   const shares = new LeaseShares({ rounds, act: () => true, hear: () => undefined });
   const renewal = (replica: string, round: number) => {
@@ -18,7 +21,7 @@ it('has rounds taken one by one once a former leader renews its lease late', () 
   expect(rounds.changes).toBeGreaterThan(changes);
 });
 
-it('renews its own lease in one round after the other without any being taken one by one', () => {
+it('does not invalidate the rounds when it renews its own lease in successive rounds', () => {
   const rounds = new LeaseRounds();
   const shares = new LeaseShares({ rounds, act: () => true, hear: () => undefined });
   shares.join(new LeaseRound());

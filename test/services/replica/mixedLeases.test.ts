@@ -1,11 +1,16 @@
-/** `leaseMs` is changed by a rolling restart: never do two nodes serve one group at once. */
+/**
+ * While a rolling restart changes `leaseMs`, two nodes must never serve one group at the same time.
+ */
 import { afterEach, expect, it } from 'vitest';
 import { SteppedRegion } from './steppedRegion.ts';
 
 let region: SteppedRegion;
 afterEach(() => region.close());
 
-/** Time passes until a node serves that was not cut off; gives how long. */
+/**
+ * Advances time until a node other than `isolated` serves the group, and returns the elapsed
+ * milliseconds.
+ */
 async function untilServed(off: string): Promise<number> {
   for (let ms = 0; ms < 30_000; ms += 10) {
     const serving = region.serving(1);
@@ -13,13 +18,13 @@ async function untilServed(off: string): Promise<number> {
     if (serving.some((node) => node !== off)) return ms;
     await region.pass(10);
   }
-  throw new Error('nobody serves');
+  throw new Error('no node serves the group');
 }
 
 it.each([
   ['longer', 500, 2_500],
   ['shorter', 2_500, 500],
-])('a lease that becomes %s is never counted on beyond its end', async (_, before, after) => {
+])('a lease that becomes %s is never relied on after it has expired', async (_, before, after) => {
   for (const changed of [1, 2]) {
     region = await SteppedRegion.start(1, before);
     await region.pass(2 * before);
@@ -39,7 +44,7 @@ it.each([
   }
 });
 
-it('a leader with a longer lease than the others grant ends with theirs', async () => {
+it('a leader configured with a longer lease than the others grant uses theirs', async () => {
   region = await SteppedRegion.start(1, 500);
   await region.pass(1_000);
   await region.restart('n1', 5_000);
@@ -49,11 +54,11 @@ it('a leader with a longer lease than the others grant ends with theirs', async 
   await region.pass(7_000);
   expect(region.serving(1)).toEqual(['n1']);
   region.cut('n1');
-  // What was granted to the leader before has to be waited out by n1 alone.
+  // Only n1 has to wait out the longer lease that it granted to the previous leader.
   expect(await untilServed('n1')).toBeLessThan(5_000);
 });
 
-it('a region goes on while each of its nodes is given another lease', async () => {
+it('a region keeps serving while each of its nodes gets a new lease duration', async () => {
   region = await SteppedRegion.start(1, 500);
   await region.pass(2_000);
   for (const node of ['n1', 'n2', 'n3']) {

@@ -1,4 +1,6 @@
-/** Recordings of several nodes become one run in which each step stands after its causes. */
+/**
+ * The recordings of several nodes are merged into one trace, in which each step follows its causes.
+ */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,7 +13,7 @@ import { readGroups } from '../../../src/recorded/membershipTrace/rawSteps.ts';
 import { group } from '../../protocol/replication/replicas.ts';
 
 const nodes = ['n1', 'n2', 'n3'];
-/** Long ago by its own process's clock: as one that reads the clock too low says. */
+/** A timestamp far in the past, as from a process whose clock is behind. */
 const early = { nowMs: 0 };
 
 let folder: string;
@@ -36,14 +38,14 @@ const readActions = async (): Promise<string[]> =>
   (await readGroups(nodes.map(fileOf))).get(1)!.map(({ r, action }) => `${r} ${action}`);
 
 describe('steps of several nodes', () => {
-  it('stand in the order of their times where none depends on another', async () => {
+  it('are ordered by time if they are independent', async () => {
     const [n1, n2] = nodes.map(recording);
     n1!.act('Persisted');
     n2!.act('Promise', early);
     expect(await readActions()).toEqual(['n2 Promise', 'n1 Persisted']);
   });
 
-  it('stand after what their node had heard of, whatever its clock says', async () => {
+  it('follow the steps that their node had heard of, whatever its clock says', async () => {
     const [n1, n2, n3] = nodes.map(recording);
     n3!.act('Renew', early);
     n1!.act('Persisted');
@@ -61,7 +63,7 @@ describe('steps of several nodes', () => {
     ]);
   });
 
-  it('stand so too where what came between them was of another group', async () => {
+  it('keep that order even if the step that linked them belongs to another group', async () => {
     const [n1, n2] = nodes.map(recording);
     n1!.act('Persisted');
     n2!.tokens!.receive(n1!.tokens!.send(), 'n1');

@@ -1,4 +1,6 @@
-/** When a leader sends again: as long as somebody lacks something, and not to groups that are at rest. */
+/**
+ * A leader retransmits for as long as a member lacks entries, and sends nothing to an idle group.
+ */
 import { describe, expect, it } from 'vitest';
 import { resend } from '../../../src/protocol/replication/append.ts';
 import { CommandLog, noop } from '../../../src/protocol/replication/commandLog.ts';
@@ -14,16 +16,16 @@ const at = (b: number, c: number): State => ({
   acked: { b, c },
 });
 
-describe('sending again', () => {
-  // Progress summed over all members hides one that stands still under load.
-  it('is due where a member has not come further, and not while all do', () => {
+describe('retransmission', () => {
+  // Under load, progress summed over all members would hide a member that has stalled.
+  it('is due if a member has made no progress, and not while all members advance', () => {
     const resending = new Resending();
     expect(resending.isDue(at(1, 1))).toBe(false);
     expect(resending.isDue(at(2, 2))).toBe(false);
     expect(resending.isDue(at(3, 2))).toBe(true);
   });
 
-  it('sends what is bounded at a time, and goes on as it is taken', () => {
+  it('sends bounded batches, and continues as they are acknowledged', () => {
     const resending = new Resending();
     const value = 'x'.repeat(1 << 20);
     const command = { kind: 'write', call: 'c', key: 'k', value } as const;
@@ -82,8 +84,9 @@ describe('sending again', () => {
     });
   });
 
-  // A commit that comes before its slot is of no use, and at rest no later write tells it anew.
-  it('tells the commit once more when all have come to the end, and then rests', () => {
+  // A member ignores a commit that arrives before its slot, and in an idle group no later write
+  // repeats it.
+  it('repeats the commit once when all members have the whole log, and then stops', () => {
     const resending = new Resending();
     expect(resending.isDue(at(3, 2))).toBe(false);
     expect(resending.isDue(at(3, 3))).toBe(true);
@@ -94,13 +97,13 @@ describe('sending again', () => {
   });
 });
 
-describe('sending in vain', () => {
+describe('futile retransmission', () => {
   const granting = (c: number, untilMs = Infinity): State => ({
     ...at(3, c),
     group: { ...leader.group, leaseMs: 1_000 },
     held: { b: Infinity, c: untilMs },
   });
-  /** At which of the ticks, which are three leases apart. */
+  /** Returns the ticks at which it is detected. The ticks are three leases apart. */
   function found(states: readonly State[], isLinkNew = true): number[] {
     const resending = new Resending();
     if (isLinkNew) resending.mayHaveLost();
@@ -112,11 +115,11 @@ describe('sending in vain', () => {
   }
   const always = (state: State): State[] => Array<State>(8).fill(state);
 
-  it('is found once where a member is back, answers and takes nothing', () => {
+  it('is detected once if a member has reconnected and grants leases, but accepts no entries', () => {
     expect(found(always(granting(1)))).toEqual([2]);
   });
 
-  it('is not taken for a member that is away, has all, or whose disk is slow', () => {
+  it('is not detected for a member that is unreachable, is up to date, or has a slow disk', () => {
     expect(found(always(granting(1, 0)))).toEqual([]);
     expect(found(always(granting(3)))).toEqual([]);
     expect(found(always(granting(1)), false)).toEqual([]);

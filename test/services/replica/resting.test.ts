@@ -1,4 +1,4 @@
-/** Groups that nobody uses take little, and nothing that is to happen to them is put off by that. */
+/** Idle groups cost little work, and that saving delays none of their events. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { SteppedRegion } from './steppedRegion.ts';
 
@@ -6,7 +6,7 @@ const groups = 12;
 const leaseMs = 2_000;
 const all = Array.from({ length: groups }, (_, i) => i + 1);
 
-describe('groups at rest', () => {
+describe('idle groups', () => {
   let region: SteppedRegion;
   beforeEach(async () => {
     region = await SteppedRegion.start(groups, leaseMs);
@@ -14,7 +14,7 @@ describe('groups at rest', () => {
   });
   afterEach(() => region.close());
 
-  it('have leaders that serve, and are looked at less than once in a lease', async () => {
+  it('have serving leaders, and are ticked less than once per lease', async () => {
     region.looks();
     await region.pass(10 * leaseMs);
     const each = region.looks() / (10 * 3 * groups);
@@ -23,11 +23,11 @@ describe('groups at rest', () => {
     expect(each).toBeLessThan(1);
   });
 
-  it('take their leases when somebody looks, as of when they came', async () => {
+  it('apply lease renewals lazily when their state is read, with the original arrival times', async () => {
     const replicas = all.flatMap((group) => region.replicasOf(group));
     const longerMs: number[] = [];
     let untouched = 0;
-    // Leaders are looked at now and then: in most of these spans they are not.
+    // Leaders are ticked occasionally, but not in most of these spans.
     for (let span = 0; span < 4; span += 1) {
       const before = replicas.map(({ state }) => state);
       // Two rounds of renewals.
@@ -46,7 +46,7 @@ describe('groups at rest', () => {
     expect(Math.max(...longerMs)).toBeLessThanOrEqual(leaseMs);
   });
 
-  it('are archived and freed of what they need no more after a single write', async () => {
+  it('are archived and become truncatable after a single write', async () => {
     const [group] = all as [number];
     const [leader] = region.serving(group);
     let answered = '';
@@ -63,7 +63,7 @@ describe('groups at rest', () => {
     expect(seen).toEqual([1, 2, 3].map(() => [commit, commit + 1]));
   });
 
-  it('are led by others within a lease and a second after their leader was cut off', async () => {
+  it('elect new leaders within a lease plus a second after their leader is cut off', async () => {
     const away = 'n1';
     const led = all.filter((group) => region.serving(group).includes(away));
     region.cut(away);

@@ -1,6 +1,6 @@
 /**
- * Members of a group that hold much which none of them knows to be chosen: whoever led is gone, and
- * what they must tell each other is more than a link takes at once.
+ * Tests an election in a group whose members share a large suffix that none of them knows to be
+ * chosen. The leader is gone, and the suffix is larger than the maximum message size.
  */
 import { describe, expect, it } from 'vitest';
 import { init } from '../../../src/protocol/membership/state.ts';
@@ -34,14 +34,17 @@ interface Mail {
   readonly message: GroupMessage;
 }
 
-/** Three replicas on disks in memory; what they send goes as bytes, and no more than a link takes. */
+/**
+ * Three replicas on in-memory disks. Their messages are encoded, and dropped if they exceed a
+ * link's size limit.
+ */
 class Group {
   readonly #replicas = new Map<string, Replica>();
   readonly #storages: NodeStorage[] = [];
   readonly #dirty = new Set<Replica>();
   #mail: Mail[] = [];
   #nowMs = 1;
-  /** Whose messages, to whom, come to nothing. */
+  /** Selects the messages to drop. */
   lost = (_: Mail): boolean => false;
   bytesMost = 0;
 
@@ -94,7 +97,7 @@ class Group {
     this.at(mail.to).receive(message, mail.from, this.#nowMs);
   }
 
-  /** What was sent comes, fsyncs finish, and some time passes. */
+  /** Delivers the pending messages, lets fsyncs finish, and advances the clock by one step. */
   async step(): Promise<void> {
     for (let turn = 0; turn < 8; turn += 1) {
       const mail = this.#mail;
@@ -111,7 +114,7 @@ class Group {
     }
   }
 
-  /** Steps until it is so, or for ten leases. */
+  /** Steps until the condition holds, for at most ten leases. */
   async until(so: () => boolean): Promise<boolean> {
     for (let ms = 0; !so() && ms < 10 * leaseMs; ms += stepMs) await this.step();
     return so();
@@ -125,7 +128,10 @@ class Group {
 const value = 'v'.repeat(1 << 20);
 const count = Math.ceil((1.1 * contentBytesMax) / value.length);
 
-/** All three hold so many values, of which none is known to be chosen. */
+/**
+ * Fills all three logs with large values that are not known to be chosen, and returns the leader's
+ * node.
+ */
 async function withMuch(group: Group): Promise<string> {
   expect(await group.until(() => group.serving !== undefined)).toBe(true);
   const leader = group.serving!;
@@ -144,8 +150,8 @@ async function withMuch(group: Group): Promise<string> {
   return leader;
 }
 
-describe('members that hold much which none knows to be chosen', () => {
-  it('elect a leader all the same, and nothing of it is lost', { timeout: 300_000 }, async () => {
+describe('members with a large suffix that none of them knows to be chosen', () => {
+  it('still elect a leader, and lose none of it', { timeout: 300_000 }, async () => {
     const group = await Group.open();
     const gone = await withMuch(group);
     const { length } = group.at(gone).state.log;
@@ -157,7 +163,7 @@ describe('members that hold much which none knows to be chosen', () => {
     const leader = group.at(group.serving!);
     expect(leader.state.commit).toBeGreaterThan(length);
     expect(leader.state.log.at(length)).toMatchObject({ call: `t${count - 1}`, value });
-    // Who led comes back, and is a member of the new ballot.
+    // The old leader returns and joins the new ballot.
     group.lost = () => false;
     expect(await group.until(() => group.at(gone).state.commit > length)).toBe(true);
     await group.close();
@@ -172,7 +178,10 @@ const commands = Array.from({ length: 9 }, (_, i): Command => {
   return { kind: 'write', call: `c${i}`, key: 'k', value: kilobytes };
 });
 
-/** A candidate and one that promised it, of logs of these lengths, the second's of this round. */
+/**
+ * Builds a candidate and a member that has promised its ballot, with logs of the given lengths.
+ * `round` is the round of the promiser's log.
+ */
 function pair(o: { candidate: number; promiser: number; round?: number }) {
   const own = (id: string, length: number, round: number): State => ({
     ...init(identity(id), { epoch: 1, members, storage: members }),
@@ -219,7 +228,7 @@ describe('a promise', () => {
     { candidate: 9, promiser: 9, left: 8 },
     { candidate: 5, promiser: 9, left: 4 },
     { candidate: 9, promiser: 5, left: 4 },
-  ])('leaves out what both hold, and is put together as it was: %o', ({ left, ...lengths }) => {
+  ])('omits the entries that both replicas hold, and is reassembled unchanged: %o', ({ left, ...lengths }) => {
     const { promise, sent, to } = pair(lengths);
     expect(sent).toEqual([
       {
@@ -232,7 +241,7 @@ describe('a promise', () => {
     expect(together(to, sent)).toEqual([promise]);
   });
 
-  it('of a log of another ballot, or with little in common, is whole', () => {
+  it('is sent in full if the logs are from different ballots or have little in common', () => {
     for (const round of [4, 6]) {
       const { promise, sent } = pair({ candidate: 9, promiser: 9, round });
       expect(sent).toEqual([promise]);
@@ -241,7 +250,7 @@ describe('a promise', () => {
     expect(sent).toEqual([promise]);
   });
 
-  it('comes to nothing where the other one does not hold what was left out', () => {
+  it('is discarded if the receiver does not hold the omitted entries', () => {
     const { sent } = pair({ candidate: 9, promiser: 9 });
     expect(together(pair({ candidate: 5, promiser: 9 }).to, sent)).toEqual([]);
   });

@@ -1,4 +1,4 @@
-/** Groups at rest whose nodes were started again: all members know who leads, and what is chosen. */
+/** After the nodes of idle groups restart, all members learn the leader and the commit index. */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { Replica } from '../../../src/services/replica/replica.ts';
 import { SteppedRegion } from './steppedRegion.ts';
@@ -8,7 +8,7 @@ const leaseMs = 2_000;
 const all = Array.from({ length: groups }, (_, i) => i + 1);
 const ids = ['n1', 'n2', 'n3'];
 
-describe('groups at rest', () => {
+describe('idle groups', () => {
   let region: SteppedRegion;
   beforeEach(async () => {
     region = await SteppedRegion.start(groups, leaseMs);
@@ -19,7 +19,7 @@ describe('groups at rest', () => {
   const leaders = () => all.map((group) => region.replicasOf(group).map(({ leader }) => leader));
   const known = () => all.map((group) => ids.map(() => `${region.serving(group)[0]}-1`));
 
-  it('know their leaders after all nodes were started again, one after the other', async () => {
+  it('know their leaders after a rolling restart of all nodes', async () => {
     for (const node of ids) {
       await region.restart(node, leaseMs);
       await region.pass(2 * leaseMs);
@@ -27,13 +27,13 @@ describe('groups at rest', () => {
     expect(leaders()).toEqual(known());
   });
 
-  it('know their leaders after all nodes were started again together', async () => {
+  it('know their leaders after all nodes restart together', async () => {
     for (const node of ids) await region.restart(node, leaseMs);
     await region.pass(3 * leaseMs);
     expect(leaders()).toEqual(known());
   });
 
-  it('tell what is chosen to a member that begins later than its node', async () => {
+  it('send the commit index to a member that starts later than its node', async () => {
     const [leader] = region.serving(1) as [string];
     const late = ids.find((id) => id !== leader)!;
     const commits = () => region.replicasOf(1).map(({ state }) => state.commit);

@@ -1,4 +1,7 @@
-/** Storage nodes on a clock, a network and disks of the test's own: time passes as the test says. */
+/**
+ * A region of storage nodes with a simulated clock, network and disks. Time passes only when the
+ * test advances it.
+ */
 import { vi } from 'vitest';
 import { usualLimits } from '../../../src/services/replica/limits.ts';
 import type { Limits } from '../../../src/services/replica/limits.ts';
@@ -16,10 +19,10 @@ import { ids, threeNodes } from '../region/threeNodes.ts';
 
 const stepMs = 10;
 
-/** Clocks that the test moves, one a machine; each timer runs as time passes it. */
+/** One manual clock per machine. A timer runs when its clock passes the due time. */
 class MovedTime {
   readonly #clocks = new Map<string, { nowMs: number; readonly step: () => void }>();
-  /** Machines whose clocks stand still. */
+  /** The machines whose clocks are stopped. */
   readonly asleep = new Set<string>();
   #wallMs = 0;
 
@@ -60,7 +63,7 @@ class MovedTime {
     };
   }
 
-  /** One step, and all that it brings about. */
+  /** Advances the clocks by one step, and lets the resulting work run. */
   async step(): Promise<void> {
     this.#wallMs += stepMs;
     for (const [machine, { step }] of this.#clocks) if (!this.asleep.has(machine)) step();
@@ -75,8 +78,8 @@ interface Frame {
 }
 
 /**
- * Links between the nodes, and from a client to them; what goes to or comes from one that is cut off
- * is lost, and what is held up arrives later.
+ * The links between nodes, and from clients to nodes. Frames to or from an isolated host are lost,
+ * and held frames arrive later.
  */
 class Cuts {
   readonly off = new Set<string>();
@@ -89,17 +92,20 @@ class Cuts {
     readonly deafen: () => void;
   }>();
 
-  /** Its process has ended, and its links with it. */
+  /** Closes all links of a host, as if its process had exited. */
   end(node: string): void {
     for (const link of this.#links) if (link.nodes.includes(node)) link.end();
   }
 
-  /** Nothing comes over its links any more, and nobody is told: as after a cut, for long. */
+  /**
+   * Makes a host's existing links drop all frames without closing, as they do for a long time after
+   * a network partition.
+   */
   deafen(node: string): void {
     for (const link of this.#links) if (link.nodes.includes(node)) link.deafen();
   }
 
-  /** From now on these frames wait, and no others. */
+  /** Holds the frames that match from now on, and releases all others. */
   hold(isHeld: (frame: Frame) => boolean): void {
     this.#isHeld = isHeld;
     const waiting = this.#held;
@@ -163,7 +169,7 @@ class Cuts {
   }
 }
 
-/** A disk in memory that takes no more while it is full. */
+/** An in-memory disk whose writes fail while `isFull` returns true. */
 function fillingDisk(isFull: () => boolean): Disk {
   const disk = memoryDisk();
   return {
@@ -186,7 +192,7 @@ function fillingDisk(isFull: () => boolean): Disk {
 }
 
 export class SteppedRegion {
-  /** Nodes whose disks are full. */
+  /** The nodes whose disks are full. */
   readonly full = new Set<string>();
   readonly nodes = new Map<string, StorageNode>();
   readonly #time = new MovedTime();
@@ -232,7 +238,7 @@ export class SteppedRegion {
     this.nodes.set(node, started);
   }
 
-  /** A node ends, and starts again on its log with another `leaseMs`. */
+  /** Stops a node, and restarts it on the same log with the given `leaseMs`. */
   async restart(node: string, leaseMs: number): Promise<void> {
     const closed = this.nodes.get(node)!.close();
     this.nodes.delete(node);
@@ -241,7 +247,7 @@ export class SteppedRegion {
     await this.#start(node, leaseMs, false);
   }
 
-  /** All nodes end, something befalls their disks, and they start again. */
+  /** Stops all nodes, lets `alterDisk` change each disk, and restarts them. */
   async restartAll(leaseMs: number, befalls: (disk: Disk, node: string) => Promise<void>) {
     const all = [...this.nodes];
     this.nodes.clear();
@@ -257,7 +263,7 @@ export class SteppedRegion {
     for (let passed = 0; passed < ms; passed += stepMs) await this.#time.step();
   }
 
-  /** How often a replica was looked at since this was asked last. */
+  /** Returns the number of replica ticks since the last call. */
   looks(): number {
     const { length } = this.#tick.mock.calls;
     this.#tick.mockClear();
@@ -275,18 +281,18 @@ export class SteppedRegion {
     );
   }
 
-  /** What this node sends comes nowhere, and nothing comes to it. */
+  /** Isolates a host: all frames to and from it are lost. */
   cut(node: string): void {
     this.#cuts.off.add(node);
   }
 
-  /** Its machine is suspended: it takes no step, its clock stands still, and what comes waits. */
+  /** Suspends a machine: it takes no steps, its clock stops, and incoming frames are held. */
   suspend(node: string): void {
     this.#time.asleep.add(node);
     this.#cuts.hold(({ to }) => to === node);
   }
 
-  /** Its links have ended, as after a long time. */
+  /** Closes a host's links, as a long timeout would. */
   hangUp(node: string): void {
     this.#cuts.end(node);
   }
@@ -296,7 +302,7 @@ export class SteppedRegion {
     this.release();
   }
 
-  /** What a client sends to this node is on its way until it is released. */
+  /** Holds the frames from a client to a node until `release` is called. */
   delay(client: string, node: string): void {
     this.#cuts.hold(({ from, to }) => from === client && to === node);
   }
@@ -311,7 +317,9 @@ export class SteppedRegion {
     return new Client(nodes, groups.length, { wire, clock, wallMs: this.#time.wallMs, timeoutMs });
   }
 
-  /** Its links carry nothing from now on, also once the cut is mended: new ones do. */
+  /**
+   * Makes a host's existing links drop all frames, even after the partition heals. New links work.
+   */
   deafen(node: string): void {
     this.#cuts.deafen(node);
   }
@@ -325,7 +333,9 @@ export class SteppedRegion {
     for (const node of this.nodes.values()) await this.#until(node.close());
   }
 
-  /** Time goes on meanwhile: what is packed for the archive comes from threads of its own. */
+  /**
+   * Keeps advancing time while it waits, because archive segments are compressed in other threads.
+   */
   async #until(closed: Promise<void>): Promise<void> {
     let isOpen = true;
     const settle = (): void => void (isOpen = false);

@@ -1,4 +1,7 @@
-/** Followers that ask one another about a leader find out that it is gone. */
+/**
+ * Tests how followers detect a failed leader by asking one another about it, and when they
+ * campaign.
+ */
 import { fc, it } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
 import type { Answer, Question } from '../../../src/services/replica/messageCodec.ts';
@@ -10,7 +13,10 @@ const members = ['a', 'b', 'c'];
 const stepMs = 20;
 const patienceMs = 10_000;
 
-/** Two followers of `a`, which hear it last at these times; when one of them runs for leader. */
+/**
+ * Simulates two followers of `a` that last hear it at the given times. Returns when the first of
+ * them campaigns.
+ */
 function electedMs(lastHeardMs: readonly number[], from: number, to: number): number | undefined {
   let elected: number | undefined;
   let nowMs = from;
@@ -30,7 +36,7 @@ function electedMs(lastHeardMs: readonly number[], from: number, to: number): nu
   const each = [...followers.values()];
   for (; nowMs < to && elected === undefined; nowMs += stepMs) {
     for (const [i, follower] of each.entries()) {
-      // What is heard once a third of a lease is heard often enough.
+      // A heartbeat every third of a lease is frequent enough.
       if (nowMs <= lastHeardMs[i]! && nowMs % 300 < stepMs) follower.heard('a', nowMs);
       follower.tick(nowMs);
     }
@@ -41,7 +47,7 @@ function electedMs(lastHeardMs: readonly number[], from: number, to: number): nu
 describe('two followers', () => {
   const lastHeard = fc.tuple(fc.nat(3_000), fc.nat(3_000));
   it.prop([lastHeard], { seed, numRuns: 300 })(
-    'elect once neither hears the leader, whenever each heard it last',
+    'start an election once neither hears the leader, whenever each last heard it',
     ([b, c]) => {
       const elected = electedMs([b, c], 0, 3_000 + patienceMs);
       expect(elected).toBeDefined();
@@ -50,8 +56,8 @@ describe('two followers', () => {
   );
 });
 
-describe('an election that comes to nothing', () => {
-  it('is followed by one that has twice as long: disks may be slow to keep a promise', () => {
+describe('a failed election', () => {
+  it('is retried with a doubled timeout, because disks may be slow to persist a promise', () => {
     const stoodMs: number[] = [];
     let nowMs = 0;
     const follower: Suspicion = new Suspicion({
@@ -67,7 +73,7 @@ describe('an election that comes to nothing', () => {
 });
 
 describe('a follower that has promised a candidate', () => {
-  it('does not stand against it for an answer to what it asked before', () => {
+  it('does not campaign against it because of an answer to an earlier question', () => {
     const stoodMs: number[] = [];
     const asked: number[] = [];
     let nowMs = 0;
@@ -93,7 +99,7 @@ describe('a follower that has promised a candidate', () => {
 describe('a leader that hands over', () => {
   const candidates = ['a', 'b', 'c'];
 
-  /** Whether it runs for leader at once, and after how long otherwise. */
+  /** Returns the delay in milliseconds before `self` campaigns after the handover. */
   function runsAfterMs(self: string, holdBackMs: number, storage = candidates): number {
     let ran = -1;
     let nowMs = 0;
@@ -113,22 +119,22 @@ describe('a leader that hands over', () => {
     return ran;
   }
 
-  it('is followed at once by the first of the others whose disk is not slow', () => {
+  it('is succeeded at once by the first other candidate, unless its disk is slow', () => {
     const second = times.retryMs + times.staggerMs;
     expect([runsAfterMs('a', 0), runsAfterMs('c', 0)]).toEqual([0, second]);
     expect([runsAfterMs('a', 200), runsAfterMs('c', 200)]).toEqual([200, 200 + second]);
   });
 
-  it('is not followed at once by a replica that may not lead', () => {
+  it('is not succeeded at once by a replica that cannot lead', () => {
     expect(runsAfterMs('a', 0, ['b', 'c'])).toBeGreaterThan(0);
     expect(runsAfterMs('c', 0, ['b', 'c'])).toBe(0);
   });
 });
 
-describe('a process that begins', () => {
-  // Where the first ones ask before anybody is there to answer, the process that begins last leads
-  // everything.
-  it('lets those that stand before it in the group have their time', () => {
+describe('a starting process', () => {
+  // If the first processes ask before any peer can answer, the process that starts last would lead
+  // every group.
+  it('gives the candidates that rank ahead of it time to campaign', () => {
     const asksAfterMs = members.map((self) => {
       let asked = -1;
       let nowMs = 0;
@@ -145,41 +151,41 @@ describe('a process that begins', () => {
   });
 });
 
-describe('a leader that was started again, whose vote would hold the next one up', () => {
+describe('a restarted leader whose vote would delay the next leader', () => {
   function restarted(self: string, isBurden: boolean) {
     const asked: Question[] = [];
-    const suspicion = new Suspicion({
+    const detector = new Suspicion({
       ...{ self, members, candidates: members, times, nowMs: 0 },
       ...{ ask: (question) => asked.push(question), elect: () => undefined },
       isBurden: () => isBurden,
     });
     const nextAskedMs = (fromMs: number): number => {
       for (let nowMs = fromMs, before = asked.length; ; nowMs += 1) {
-        suspicion.tick(nowMs);
+        detector.tick(nowMs);
         if (asked.length > before) return nowMs;
       }
     };
-    return { suspicion, asked, nextAskedMs };
+    return { detector, asked, nextAskedMs };
   }
   const afterOthersMs = times.suspectMs + times.retryMs;
 
-  it('leaves one candidate without an answer, and no second one', () => {
-    const { suspicion } = restarted('a', true);
-    expect([suspicion.abstains(1), suspicion.abstains(2)]).toEqual([true, false]);
-    expect(restarted('a', false).suspicion.abstains(1)).toBe(false);
+  it('abstains from one election, but not from a second', () => {
+    const { detector } = restarted('a', true);
+    expect([detector.abstains(1), detector.abstains(2)]).toEqual([true, false]);
+    expect(restarted('a', false).detector.abstains(1)).toBe(false);
   });
 
   it.each([
     [true, afterOthersMs],
     [false, times.retryMs],
-  ])('stands back, as the first, only where it is still heard: %s', (hears, againMs) => {
-    const { suspicion, asked, nextAskedMs } = restarted('a', true);
+  ])('defers to the others, as first candidate, only if they still hear it: %s', (hears, againMs) => {
+    const { detector, asked, nextAskedMs } = restarted('a', true);
     expect(nextAskedMs(0)).toBe(0);
-    suspicion.receiveAnswer({ type: 'answer', from: 'b', number: asked[0]!.number, hears }, 0);
+    detector.receiveAnswer({ type: 'answer', from: 'b', number: asked[0]!.number, hears }, 0);
     expect(nextAskedMs(1)).toBe(againMs);
   });
 
-  it('stands back where it is not the first', () => {
+  it('defers to the others if it is not the first candidate', () => {
     expect(restarted('b', true).nextAskedMs(0)).toBe(afterOthersMs);
     expect(restarted('b', false).nextAskedMs(0)).toBeLessThan(afterOthersMs);
   });

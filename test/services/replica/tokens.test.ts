@@ -1,4 +1,7 @@
-/** What a replica still knows of the writes in its log, and what it may have forgotten. */
+/**
+ * Tests which idempotency tokens a replica remembers for the writes in its log, and which it may
+ * have evicted.
+ */
 import { fc, it } from '@fast-check/vitest';
 import { describe, expect, vi } from 'vitest';
 import type { State } from '../../../src/protocol/membership/state.ts';
@@ -13,8 +16,8 @@ import { write } from '../../protocol/replication/replicas.ts';
 const { tokens: tokensMax } = usualLimits;
 const commands = Array.from({ length: tokensMax + 10 }, (_, i) => write(`t${i + 1}`));
 
-describe('a log with more writes than are remembered', () => {
-  it('tells up to where they are forgotten, however they were learnt', () => {
+describe('the deduplication table of a log with more writes than it can hold', () => {
+  it('reports the same last evicted slot, however the tokens were added', () => {
     const atOnce = new Tokens();
     atOnce.follow(CommandLog.of(commands), 0);
     const slowly = new Tokens();
@@ -30,7 +33,7 @@ describe('a log with more writes than are remembered', () => {
     }
   });
 
-  it('tells up to where long ones are forgotten, of which fewer are remembered', () => {
+  it('reports the last evicted slot for long tokens, of which fewer fit', () => {
     const long = Array.from({ length: 20_000 }, (_, i) => write(`t${i}`.padEnd(256, '.')));
     const tokens = new Tokens();
     tokens.follow(CommandLog.of(long), 0);
@@ -40,7 +43,7 @@ describe('a log with more writes than are remembered', () => {
     expect(again.forgotten).toBe(tokens.forgotten);
   });
 
-  it('tells each once, also where the end of the log was written anew', () => {
+  it('lists each token once, even if the end of the log was rewritten', () => {
     const tokens = new Tokens();
     const first = CommandLog.of(commands.slice(0, 3));
     tokens.follow(first, 1);
@@ -54,7 +57,7 @@ describe('a log with more writes than are remembered', () => {
     }
   });
 
-  it('takes no request that is older than what is remembered, and any that is not', () => {
+  it('rejects a request older than the evicted tokens, and accepts any other', () => {
     const put: string[] = [];
     const results: (CallResult['status'] | undefined)[] = [];
     let nowMs = 0;
@@ -88,17 +91,17 @@ describe('a log with more writes than are remembered', () => {
   });
 });
 
-describe('tokens of groups that split', () => {
+describe('the deduplication tables of groups that split', () => {
   const seed = Number(process.env['BISIM_SEED'] ?? 1);
   const steps = fc.array(
     fc.record({
-      /** Which of the groups, counted from the newest. */
+      /** The group to write to, counted from the newest. */
       which: fc.nat({ max: 1 }),
-      /** So many of those that are not chosen another leader replaces. */
+      /** The number of unchosen entries that another leader replaces. */
       replaced: fc.nat({ max: 4 }),
       written: fc.nat({ max: 20 }),
       chosen: fc.nat({ max: 20 }),
-      /** The first that is written has the token of this earlier write. */
+      /** If set, the first write reuses the token of the earlier write with this index. */
       again: fc.option(fc.nat({ max: 200 }), { freq: 2 }),
     }),
     { maxLength: 30, size: 'max' },
@@ -110,7 +113,7 @@ describe('tokens of groups that split', () => {
     return bytes.take();
   };
 
-  it.prop([steps], { seed, numRuns: 50 })('are those that copies would be', (all) => {
+  it.prop([steps], { seed, numRuns: 50 })('behave like full copies of the parent’s table', (all) => {
     const [tokens, copied] = [new Tokens([], max), new Tokens([], max)];
     const groups = [{ tokens, copied, log: CommandLog.empty, commit: 0 }];
     let made = 0;
@@ -137,7 +140,7 @@ describe('tokens of groups that split', () => {
     }
   });
 
-  it('go to the child, and into its image, with hardly any of them looked at', () => {
+  it('pass to the child and its checkpoint with few per-token operations', () => {
     const count = 20_000;
     const tokens = new Tokens();
     let log = CommandLog.empty;

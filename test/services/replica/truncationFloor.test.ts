@@ -1,4 +1,7 @@
-/** How far logs may be dropped: what all members of the epoch and the archive have, and no more. */
+/**
+ * Tests how far a log may be truncated: only up to the slots that all members of the epoch and the
+ * archive hold.
+ */
 import { describe, expect, it } from 'vitest';
 import { init } from '../../../src/protocol/membership/state.ts';
 import type { State } from '../../../src/protocol/membership/state.ts';
@@ -54,8 +57,8 @@ class Member {
   }
 }
 
-describe('what a group at rest has told', () => {
-  it.each(['leader', 'follower'] as const)('is told again by a %s whose link was lost', (phase) => {
+describe('the last truncation message of an idle group', () => {
+  it.each(['leader', 'follower'] as const)('is repeated by a %s whose link was lost', (phase) => {
     const member = new Member(phase);
     for (const other of ['b', 'c']) member.hear(other, slots);
     member.tick();
@@ -96,7 +99,7 @@ describe('the floor of a leader', () => {
       'what a member is known to hold',
       (leader: Member) => (leader.state = { ...leader.state, acked: { b: 1_100, c: slots } }),
     ],
-  ])('is not above %s', (_, hold) => {
+  ])('does not exceed %s', (_, hold) => {
     const leader = new Member('leader');
     hold(leader);
     leader.hear('b', slots);
@@ -107,7 +110,7 @@ describe('the floor of a leader', () => {
 });
 
 describe('the floor of a follower', () => {
-  it('is told by the leader of its epoch, and drops no more than is durable here', () => {
+  it('comes from the leader of its epoch, and is limited to what is durable locally', () => {
     const follower = new Member('follower');
     follower.applied = 2_000;
     follower.floor.receive({ type: 'floor', epoch: 1, floor: 3_000 });
@@ -122,7 +125,7 @@ describe('the floor of a follower', () => {
     expect(follower.sent.length).toBe(1);
   });
 
-  it('drops nothing that a copy begins with, though nobody needed it before', () => {
+  it('retains the slots that a new copy needs, although they were truncatable before', () => {
     const follower = new Member('follower');
     follower.floor.receive({ type: 'floor', epoch: 2, floor: 500 });
     follower.tick();
@@ -132,7 +135,7 @@ describe('the floor of a follower', () => {
     expect([follower.floor.needless, follower.state.log.base]).toEqual([500, 0]);
   });
 
-  it('drops nothing that is being copied from it, and little at a time not at all', () => {
+  it('retains the slots that are being copied from it, and skips small truncations', () => {
     const follower = new Member('follower');
     follower.held = 500;
     follower.floor.receive({ type: 'floor', epoch: 2, floor: slots });

@@ -1,4 +1,7 @@
-/** docs/ARCHITECTURE.md names the files that a write crosses on its way from the client to the log. */
+/**
+ * Checks that docs/ARCHITECTURE.md lists the files that a write passes through from the client to
+ * the log.
+ */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
@@ -10,7 +13,7 @@ const page = readFileSync(join(repository, 'docs/ARCHITECTURE.md'), 'utf8');
 const section = /## How a write reaches the log\n([^]*?)\n## /.exec(page)?.[1] ?? '';
 const listed = [...section.matchAll(/^\d+\. `(src\/[^`]+)`/gm)].map(([, path = '']) => path);
 
-it('a write crosses ten files at most, and those that hand it on are all named', async () => {
+it('a write passes through at most ten files, and the documentation lists all that forward it', async () => {
   const region = await SteppedRegion.start(1, 500);
   await region.pass(2_000);
   const stacks: string[] = [];

@@ -1,4 +1,7 @@
-/** Tokens that are written page by page are those that are written anew. */
+/**
+ * Encoding idempotency tokens incrementally, page by page, yields the same bytes as encoding them
+ * all at once.
+ */
 import { fc, it } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
 import { CommandLog } from '../../../src/protocol/replication/commandLog.ts';
@@ -10,22 +13,22 @@ import { Queue } from '../../../src/world/queue.ts';
 import { write } from '../../protocol/replication/replicas.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
-/** Small enough that tokens are forgotten, large enough for pages with several. */
+/** Small enough that tokens are evicted, and large enough that a page holds several. */
 const tokensMax = 200;
 const steps = fc.array(
   fc.record({
-    /** So many of those that are not chosen another leader replaces. */
+    /** The number of unchosen entries that another leader replaces. */
     replaced: fc.nat({ max: 8 }),
     written: fc.nat({ max: 60 }),
     chosen: fc.nat({ max: 60 }),
-    /** An image is made of the slots up to so many before the last one that is chosen. */
+    /** If set, a checkpoint is taken this many slots before the commit index. */
     before: fc.option(fc.nat({ max: 30 })),
   }),
   { maxLength: 30 },
 );
 
-describe('tokens as an image carries them', () => {
-  it.prop([steps], { seed, numRuns: 500 })('are written as all of them would be', (all) => {
+describe('the idempotency tokens in a checkpoint', () => {
+  it.prop([steps], { seed, numRuns: 500 })('are encoded exactly as a full encoding would be', (all) => {
     const tokens = new Tokens([], tokensMax);
     let [log, commit, made] = [CommandLog.empty, 0, 0];
     for (const { replaced, written, chosen, before } of all) {
@@ -45,7 +48,7 @@ describe('tokens as an image carries them', () => {
     }
   });
 
-  it('are looked at once, and not again by each image', () => {
+  it('are each visited once, and not again for every checkpoint', () => {
     const noted = new Queue<TokenSlot>();
     let looks = 0;
     const counts = (): boolean => (looks += 1) > 0;
