@@ -1,4 +1,7 @@
-/** Eight routers of one table, whose server on the ring is silent now and then, or is killed and comes back. */
+/**
+ * Tests eight routers of one table whose token server is intermittently unresponsive, or is killed
+ * and restarted.
+ */
 import { expect, it } from 'vitest';
 import { SimulatedClock } from '../../../bench/lessons/simulatedClock.ts';
 import { HashRing } from '../../../src/services/admission/hashRing.ts';
@@ -19,12 +22,12 @@ const silenceMs = 250;
 interface Run {
   readonly perSecond: (nowMs: number) => number;
   readonly seconds: number;
-  /** Of the first server. */
+  /** Whether the table's primary server is unresponsive at this time. */
   readonly isSilent: (nowMs: number) => boolean;
   readonly isStartedAnew?: (nowMs: number) => boolean;
 }
 
-/** Gives how many requests were admitted in each step, and how many were throttled. */
+/** Returns the number of requests admitted in each step, and the total number throttled. */
 async function run(o: Run): Promise<{ admitted: number[]; throttled: number }> {
   const clock = new SimulatedClock();
   const begin = (id: string) =>
@@ -54,7 +57,7 @@ async function run(o: Run): Promise<{ admitted: number[]; throttled: number }> {
   return counts;
 }
 
-it('holds a table to the bound of the spec where its server is silent again and again', async () => {
+it('keeps a table within the bound of the spec if its server is repeatedly unresponsive', async () => {
   const isSilent = (nowMs: number): boolean => nowMs % 10_000 >= 9_700;
   const { admitted } = await run({ perSecond: () => 80, seconds: 600, isSilent });
   const { rate, bucketCap, lifetime } = setupOf(payer);
@@ -63,14 +66,14 @@ it('holds a table to the bound of the spec where its server is silent again and 
     excess = Math.max(0, excess + units - (rate * stepMs) / unitTokens);
     highest = Math.max(highest, excess);
   }
-  // With one restart.
+  // The bound allows for one restart.
   expect(highest).toBeLessThanOrEqual((2 * bucketCap + rate * (lifetime - 1)) / unitTokens);
   expect(highest).toBeGreaterThan((0.9 * bucketCap) / unitTokens);
 });
 
-it('throttles no burst for a server that is killed and comes back, however often', async () => {
+it('does not throttle a burst, however often the server is killed and restarted', async () => {
   const { throttled } = await run({
-    // It rests from before the second return until well after it.
+    // The load pauses from just before the second restart until well after it.
     perSecond: (nowMs) => (nowMs > 31_500 && nowMs < 38_000 ? 0 : 60),
     seconds: 60,
     isSilent: (nowMs) => nowMs % 20_000 >= 10_000 && nowMs % 20_000 < 12_000,

@@ -1,4 +1,7 @@
-/** The figures of docs/internals/lessons.md are what their command makes, and show what the page says. */
+/**
+ * Checks that the figures of docs/internals/lessons.md are up to date and support what the page
+ * says.
+ */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { svgOf } from '../../../bench/lessons/chart.ts';
@@ -10,7 +13,7 @@ const page = read('lessons.md').replaceAll(/\s+/g, ' ');
 
 type Range = readonly [least: number, most: number];
 
-/** What the lessons claim: a figure that is drawn anew must show it still. */
+/** The ranges that the page claims. A regenerated figure must still lie within them. */
 const claims: Readonly<Record<string, Readonly<Record<string, Range>>>> = {
   coldStart: {
     warmHits: [0.9975, 1],
@@ -28,7 +31,7 @@ const claims: Readonly<Record<string, Readonly<Record<string, Range>>>> = {
 };
 
 it.each(Object.entries(figures))(
-  '%s.svg shows what is claimed, and is as npm run bench -- lessons makes it',
+  '%s.svg supports its claims, and matches the output of npm run bench -- lessons',
   async (name, draw) => {
     const { chart, facts, measures = {} } = await draw();
     expect(Object.keys(measures)).toEqual(Object.keys(claims[name] ?? {}));

@@ -1,4 +1,7 @@
-/** Buckets of many partitions on one node, each with a state of its own, against the protocol's whole state. */
+/**
+ * Tests the token buckets of many partitions on one node. Each partition has its own state, which
+ * is compared with the protocol's single state for all partitions.
+ */
 import { expect, it } from 'vitest';
 import {
   admitAllocated,
@@ -21,7 +24,7 @@ function bucketsAt(at: { nowMs: number }): PartitionBuckets {
   return new PartitionBuckets({ node: 'n1', nowMs: () => at.nowMs, startedMs: 0 });
 }
 
-it('decides like one state of all partitions, whenever each was asked last', () => {
+it('decides like a single state for all partitions, whenever each was last used', () => {
   const random = new SeededRandom(7);
   const at = { nowMs: 0 };
   const buckets = bucketsAt(at);
@@ -82,11 +85,11 @@ it('decides like one state of all partitions, whenever each was asked last', () 
   expect(seen).toEqual(new Set(['allocated', 'burst', 'throttled']));
 });
 
-it('lets a request in that costs more than a full bucket, and the next ones once it is paid', () => {
+it('admits a request that costs more than a full bucket, and further ones once the debt is repaid', () => {
   const at = { nowMs: 0 };
   const buckets = bucketsAt(at);
   const asked = { partition: '1', term: 1, followers: [], kind: 'read', share: 10 } as const;
-  // A page of 1 MB costs 256 units, and the partition has 10 a second and 3,000 of a burst.
+  // A 1 MB page costs 256 units. The partition has 10 units per second and a burst of 3,000.
   const page = 256_000;
   let served = 0;
   while (buckets.admit({ ...asked, cost: page }) !== 'throttled') served += 1;
@@ -97,7 +100,7 @@ it('lets a request in that costs more than a full bucket, and the next ones once
   expect(buckets.admit({ ...asked, cost: 1_000 })).not.toBe('throttled');
 });
 
-it('keeps a greater share until nobody tells it any more', () => {
+it('keeps the larger share until no request reports it any more', () => {
   const at = { nowMs: 0 };
   const buckets = bucketsAt(at);
   const asked = { partition: '1', term: 1, followers: [], kind: 'write' } as const;
@@ -110,11 +113,11 @@ it('keeps a greater share until nobody tells it any more', () => {
   at.nowMs += 1_000;
   expect(servedIn(1)).toBe(1_000);
   at.nowMs += 3_000;
-  // What it kept for bursts is no more than such a partition may have.
+  // The saved burst capacity is capped at the limit for the smaller share.
   expect(servedIn(1)).toBeLessThanOrEqual(301);
 });
 
-it('has tokens left where it starts again while others have written for long', () => {
+it('has tokens left after a restart, although the leader reports a long history of writes', () => {
   const buckets = bucketsAt({ nowMs: 0 });
   const written = { type: 'Charge', partition: '1', term: 1 } as const;
   const full = nodeLimits({ read: 0, write: 0 }).cap.write;
@@ -125,11 +128,11 @@ it('has tokens left where it starts again while others have written for long', (
   expect(next.tokens).toBe(first.tokens - 500);
 });
 
-it('hears of many partitions, one after the other', () => {
+it('handles charges for many partitions in constant time each', () => {
   const buckets = bucketsAt({ nowMs: 0 });
   const count = 5_000;
   let told = 0;
-  // Work for all of them at each message would take longer than a test may.
+  // If each message did work for every partition, this loop would exceed the test's timeout.
   for (let total = 1; total <= 2; total += 1)
     for (let i = 0; i < count; i += 1) {
       const partition = `${2 ** 33 + i}`;

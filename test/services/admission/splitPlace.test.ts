@@ -1,20 +1,23 @@
-/** Where a partition that serves too much is split, and when that would help nobody. */
+/**
+ * Tests the key hash at which a hot partition is split, and the cases in which a split would not
+ * help.
+ */
 import { expect, it } from 'vitest';
 import { placeOf } from '../../../bench/lessons/keys.ts';
 import { splitPlace } from '../../../src/services/admission/splitPlace.ts';
 
 const places = Array.from({ length: 256 }, (_, key) => placeOf(key));
 
-it('is where the requests have their middle', () => {
+it('splits at the median key hash of the requests', () => {
   const at = splitPlace(places)!;
   expect(places.filter((place) => place < at)).toHaveLength(128);
-  // Most requests are for the places of the upper half.
+  // Most requests are for key hashes in the upper half.
   const upper = places.filter((place) => place >= at);
   const skewed = places.flatMap((place, i) => [place, upper[i % upper.length]!]);
   expect(splitPlace(skewed)! > at).toBe(true);
 });
 
-it('is beside a hot item that leaves enough to the other half, and nowhere with one that does not', () => {
+it('splits next to a hot item if the other half gets enough traffic, and otherwise not at all', () => {
   const [hot = ''] = places;
   const warm = places.flatMap((place, i) => (i % 2 === 0 ? [place, hot] : [place]));
   const at = splitPlace(warm)!;
@@ -25,7 +28,7 @@ it('is beside a hot item that leaves enough to the other half, and nowhere with 
   expect(splitPlace(places.map(() => hot))).toBeUndefined();
 });
 
-it('is nowhere for who reads one item after the other, or has asked for little', () => {
+it('does not split for a sequential scan, or after too few requests', () => {
   expect(splitPlace([...places].sort())).toBeUndefined();
   expect(splitPlace([...places].sort().reverse())).toBeUndefined();
   expect(splitPlace(places.slice(0, 20))).toBeUndefined();

@@ -1,4 +1,4 @@
-/** Routers of one table and the servers that keep its bucket, in time that passes as it is told. */
+/** Tests the routers of one table and the token servers that hold its bucket, in simulated time. */
 import { describe, expect, it } from 'vitest';
 import { SimulatedClock } from '../../../bench/lessons/simulatedClock.ts';
 import { TableBuckets } from '../../../src/services/admission/tableBuckets.ts';
@@ -13,9 +13,11 @@ const unit = 1_000;
 
 class World {
   readonly clock = new SimulatedClock();
-  /** Of the server that runs; undefined: none does. */
+  /** The buckets of the running server, or undefined if no server is running. */
   server: TableBuckets | undefined = this.newServer('first');
-  /** Its routers are of a version that does not tell what a server had left. */
+  /**
+   * Simulates routers of an older version, which do not report the previous server's bucket level.
+   */
   isOlder = false;
   readonly routers: readonly TableTokens[];
 
@@ -35,7 +37,7 @@ class World {
 
 const provisioned = { units: 100, isOnDemand: false };
 
-it('holds 8 routers with a skewed load to the bound of the spec in every window of ten minutes', async () => {
+it('keeps 8 routers with a skewed load within the bound of the spec in every window of ten minutes', async () => {
   const world = new World(provisioned, 8);
   const { clock, routers } = world;
   const random = new SeededRandom(3);
@@ -44,12 +46,13 @@ it('holds 8 routers with a skewed load to the bound of the spec in every window 
   const counts: Record<Taken, number> = { admitted: 0, throttled: 0, alone: 0 };
   for (let atMs = 0; atMs < 600_000; atMs += stepMs) {
     admitted.push(0);
-    // Three times the rate, half of it by one router.
+    // The load is three times the rate, and one router sends half of it.
     for (let i = 0; i < 15; i += 1) {
       const router = routers[random.chance(0.5) ? 0 : random.below(routers.length)]!;
       void Promise.resolve(router.take(unit)).then((taken) => {
         counts[taken] += 1;
-        // In the step in which it is admitted: it may have waited since an earlier one.
+        // Count the request in the step that admits it, which may be later than the step that sent
+        // it.
         if (taken === 'admitted') admitted[admitted.length - 1]! += 1;
       });
     }
@@ -58,7 +61,7 @@ it('holds 8 routers with a skewed load to the bound of the spec in every window 
   expect(admitted.reduce((sum, units) => sum + units, 0)).toBe(counts.admitted);
   const { rate, bucketCap, lifetime } = setupOf(provisioned);
   const boundUnits = (bucketCap + rate * (lifetime - 1)) / unit;
-  // The greatest excess over the rate of any window that ends in a step.
+  // Find the largest excess over the rate in any window of whole steps.
   let excess = 0;
   let highest = 0;
   for (const units of admitted) {
@@ -67,13 +70,13 @@ it('holds 8 routers with a skewed load to the bound of the spec in every window 
   }
   expect(highest).toBeLessThanOrEqual(boundUnits);
   expect(counts.alone).toBe(0);
-  // What a table has is served: its burst, and its rate all the time.
+  // The table's whole capacity is served: its burst, plus its rate for the entire run.
   const all = bucketCap / unit + 600 * rate;
   expect(counts.admitted).toBeGreaterThan(0.97 * all);
   expect(counts.admitted).toBeLessThanOrEqual(all + 1);
 });
 
-it('throttles nobody below the limit, whether its server goes, comes back, or stays away', async () => {
+it('throttles no request below the limit, whether the server stops, restarts or stays down', async () => {
   const world = new World(provisioned, 3);
   const { clock, routers } = world;
   const counts: Record<Taken, number> = { admitted: 0, throttled: 0, alone: 0 };
@@ -95,7 +98,7 @@ it('throttles nobody below the limit, whether its server goes, comes back, or st
   expect(counts.admitted + counts.alone).toBe(20 * 80);
 });
 
-it('gives a server that begins anew too often nothing in advance, where it is not told what was left', async () => {
+it('grants no burst after too many server restarts, if routers do not report the bucket level', async () => {
   const world = new World({ units: 10, isOnDemand: false }, 1);
   world.isOlder = true;
   const takeAll = async (count: number): Promise<number> => {
@@ -104,7 +107,7 @@ it('gives a server that begins anew too often nothing in advance, where it is no
     await world.clock.pass(200);
     return (await Promise.all(taken)).filter((each) => each === 'admitted').length;
   };
-  // One may wait for the next unit.
+  // One extra request may be waiting for the next unit.
   expect([3_000, 3_001]).toContain(await takeAll(5_000));
   world.server = world.newServer('second');
   await world.clock.pass(5_000);
@@ -114,11 +117,11 @@ it('gives a server that begins anew too often nothing in advance, where it is no
   expect(await takeAll(5_000)).toBeLessThan(100);
 });
 
-it('throttles nobody below the limit either where servers go and begin with nothing, again and again', async () => {
+it('throttles no request below the limit even if servers repeatedly restart with no state', async () => {
   const world = new World({ units: 50, isOnDemand: false }, 1);
   const counts: Record<Taken, number> = { admitted: 0, throttled: 0, alone: 0 };
   for (let i = 0; i < 60 * 30; i += 1) {
-    // Every ten seconds there is no server for two, and then another one.
+    // Every ten seconds the server is down for two seconds, and then a new one starts.
     const second = Math.floor(i / 30) % 10;
     if (second === 5) world.server = undefined;
     else if (second === 7) world.server ??= world.newServer(`server ${i}`);
@@ -131,7 +134,7 @@ it('throttles nobody below the limit either where servers go and begin with noth
   expect(counts.admitted + counts.alone).toBe(60 * 30);
 });
 
-it('charges what turned out to cost more before the next request', async () => {
+it('charges a request’s extra cost before admitting the next request', async () => {
   const world = new World({ units: 1, isOnDemand: false }, 1);
   const [router] = world.routers;
   const take = async (): Promise<Taken> => {
@@ -146,10 +149,10 @@ it('charges what turned out to cost more before the next request', async () => {
   expect(await take()).toBe('admitted');
 });
 
-it('throttles at once what a large table has no tokens for, and keeps nobody waiting long', async () => {
+it('throttles at once when a large table has no tokens, and never delays a request for long', async () => {
   const { clock, routers } = new World({ units: 1_000, isOnDemand: false }, 1);
   const router = routers[0]!;
-  // Its burst is gone.
+  // Use up the burst capacity.
   router.owe(300_000 * unit);
   const counts: Record<Taken, number> = { admitted: 0, throttled: 0, alone: 0 };
   let longestMs = 0;
@@ -163,16 +166,19 @@ it('throttles at once what a large table has no tokens for, and keeps nobody wai
   }
   await clock.pass(200);
   expect(counts.admitted + counts.throttled).toBe(1_500);
-  // Of 500: what is left of a grant when the next one comes is lost.
+  // The rate allows 500, but the remainder of a grant is lost when the next grant arrives.
   expect(counts.admitted).toBeGreaterThan(440);
   expect(longestMs).toBeLessThanOrEqual(110);
 });
 
-describe('a table on demand whose server begins anew', () => {
+describe('an on-demand table whose server restarts', () => {
   const onDemand = { units: 4_000, isOnDemand: true };
   const windowSeconds = 30 * 60 + 20;
 
-  /** Of so many units a second, shared evenly by some routers: how many are throttled. */
+  /**
+   * Sends `units` per second, shared evenly by the routers, and returns how many units were
+   * throttled.
+   */
   async function throttled(
     { clock }: World,
     routers: readonly TableTokens[],
@@ -191,7 +197,7 @@ describe('a table on demand whose server begins anew', () => {
     return sum;
   }
 
-  it('keeps what it has grown to, though a router that knows nothing of that asks too', async () => {
+  it('keeps the capacity that it has grown to, although a router that is unaware of it also asks', async () => {
     const world = new World(onDemand, 2);
     const { routers } = world;
     await throttled(world, routers.slice(1), { units: 4_000, seconds: windowSeconds });
@@ -200,7 +206,7 @@ describe('a table on demand whose server begins anew', () => {
     expect(await throttled(world, routers, { units: 7_500, seconds: 50 })).toBe(0);
   });
 
-  it('serves twice the peak that the one before had seen for half an hour', async () => {
+  it('serves twice the peak that the previous server had observed over half an hour', async () => {
     const world = new World(onDemand, 1);
     const { routers } = world;
     await throttled(world, routers, { units: 3_500, seconds: windowSeconds / 2 });

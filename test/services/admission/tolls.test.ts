@@ -1,4 +1,4 @@
-/** What a table and its partitions are charged by an endpoint. */
+/** Tests how an endpoint charges a table and its partitions for capacity. */
 import { beforeEach, expect, it } from 'vitest';
 import { SimulatedClock } from '../../../bench/lessons/simulatedClock.ts';
 import { TableBuckets } from '../../../src/services/admission/tableBuckets.ts';
@@ -16,7 +16,7 @@ beforeEach(() => {
   tolls = new Tolls({ clock, ask, router: 'r', isHeld: true, servers: ['n1'] });
 });
 
-/** Of 500 requests in 5 s, how many the table admits. */
+/** Sends 500 requests in 5 s, and returns how many the table admits. */
 async function admitted(by: Payer, partition: 'serves' | 'refuses'): Promise<number> {
   let count = 0;
   const request = async (): Promise<void> => {
@@ -31,18 +31,18 @@ async function admitted(by: Payer, partition: 'serves' | 'refuses'): Promise<num
   return count;
 }
 
-it('charges a table nothing for what a partition refuses, and gives it no more for that', async () => {
+it('refunds a table exactly what it paid for requests that a partition rejects', async () => {
   expect(await admitted(payer, 'refuses')).toBe(500);
   expect(await admitted(payer, 'serves')).toBeLessThan(110);
 });
 
-it('keeps what a partition is owed until a request has brought it', async () => {
+it('keeps the debt to a partition until a served request has carried it there', async () => {
   tolls.owe(payer, 1, 9);
   await admitted(payer, 'refuses');
   expect([1, 2].map(() => tolls.counted(1, 'write', 1).cost)).toEqual([10_000, 1_000]);
 });
 
-it('serves more of a table on demand once it is given a higher warm throughput', async () => {
+it('admits more for an on-demand table once its warm throughput is raised', async () => {
   expect(await admitted(payer, 'serves')).toBeLessThan(110);
   expect(await admitted({ ...payer, units: 1_000 }, 'serves')).toBeGreaterThan(480);
 });

@@ -1,4 +1,4 @@
-/** From counted requests to figures and alarms, on a clock that a test moves. */
+/** Tests how request counts become availability statistics and alarms, on a simulated clock. */
 import { describe, expect, it } from 'vitest';
 import { Link, regionTroubles } from '../../../src/api/global/link.ts';
 import { Served } from '../../../src/api/served.ts';
@@ -21,7 +21,7 @@ import { Events } from '../../simulation/events.ts';
 import { ProcessLife } from '../../simulation/processLife.ts';
 import { SeededRandom } from '../../simulation/seededRandom.ts';
 
-/** It begins with a window. */
+/** Creates a monitor whose time starts at the beginning of a window. */
 function world(canaries: readonly string[] = []) {
   const events = new Events();
   const clocks = { rate: 1, stoodStillUs: 0, setUs: 0 };
@@ -63,7 +63,7 @@ function write(reporter: Reporter, o: { good?: number; failed?: number; table?: 
 }
 
 describe('availability', () => {
-  it('is the share of good requests in each window over all endpoints, and the mean of those', async () => {
+  it('is the share of successful requests per window across all endpoints, averaged over windows', async () => {
     const { availability, pass, reporterOf } = world();
     write(reporterOf(), { good: 1, failed: 1 });
     write(reporterOf(), { good: 1, failed: 1 });
@@ -79,7 +79,7 @@ describe('availability', () => {
     ]);
   });
 
-  it('counts once, and for its own time, what is told late and twice', async () => {
+  it('counts a late or duplicated report once, in its original window', async () => {
     const { availability, pass, reporterOf } = world();
     let state = 'away';
     const reporter = reporterOf((take) => {
@@ -96,7 +96,7 @@ describe('availability', () => {
     expect([failed, alarms]).toEqual([[7, undefined, undefined, undefined], []]);
   });
 
-  it('keeps a bounded number of tables, whatever is named, and all requests for the service', async () => {
+  it('tracks a bounded number of tables, but counts every request for the service', async () => {
     const { availability, clocks, pass, reporterOf } = world();
     const sizes: number[] = [];
     const reporter = reporterOf((take, { batches }) => {
@@ -114,7 +114,7 @@ describe('availability', () => {
     expect(availability.status().tables).toEqual([]);
   });
 
-  it('has an endpoint at rest do nothing', async () => {
+  it('sets no timers at an idle endpoint', async () => {
     const { availability, events, pass, reporterOf } = world();
     write(reporterOf(), { good: 1 });
     await pass(6_000);
@@ -148,7 +148,7 @@ describe('an alarm', () => {
     expect(changes).toEqual(raised);
   });
 
-  it('is not raised in a day in which all requests fail for 2.5 s of every five minutes', async () => {
+  it('is not raised during a day in which all requests fail for 2.5 s every five minutes', async () => {
     const { availability, changes, clock, pass, reporterOf } = world();
     const reporter = reporterOf();
     clock.every(500, () => {
@@ -160,7 +160,7 @@ describe('an alarm', () => {
     expect(availability.status().service.served!.mean.write).toBeCloseTo(1 - 2.5 / 307, 4);
   });
 
-  it('is raised for a small table beside a large one, is shown, and ends once', async () => {
+  it('is raised for a small table next to a large one, is displayed, and clears once', async () => {
     const { availability, changes, pass, reporterOf } = world();
     const reporter = reporterOf();
     write(reporter, { good: 9_990, table: 'large' });
@@ -188,9 +188,9 @@ describe('a canary', () => {
       'a read: the value read differs from the value written',
     ],
     ['never answers', () => new Promise<never>(() => undefined), 'no answer in 5 s'],
-    ['refuses its key', async () => ({ error: 'Denied\u001b', json: {} }), 'a read: Denied?'],
-    ['never makes its table', async () => ({ error: 'ResourceNotFound', json: {} }), 'NotFound'],
-  ])('raises an alarm where the endpoint %s', async (_, ask, why) => {
+    ['rejects its access key', async () => ({ error: 'Denied\u001b', json: {} }), 'a read: Denied?'],
+    ['never creates its table', async () => ({ error: 'ResourceNotFound', json: {} }), 'NotFound'],
+  ])('raises an alarm if the endpoint %s', async (_, ask, why) => {
     const { availability, changes, pass, canaryOf } = world();
     canaryOf('z1', ask);
     await pass(90_000);
@@ -198,7 +198,7 @@ describe('a canary', () => {
     expect(availability.status().canaries[0]!.why).toContain(why);
   });
 
-  it('is missed once it was asked to end only where the config wants it', async () => {
+  it('is reported missing after a clean stop only if the config requires it', async () => {
     const { changes, pass, canaryOf } = world(['z1']);
     const throttled = async () => ({ error: 'Throttling', json: {} });
     const canaries = ['z1', 'z2'].map((zone) => canaryOf(zone, throttled));
@@ -232,7 +232,7 @@ it.each([
   expect(subjectOf(operation, request)).toEqual({ kind, tables });
 });
 
-it('a canary that begins anew does not take what its last run wrote for the writes that are lost', async () => {
+it('a restarted canary does not mistake its previous run’s value for its own lost writes', async () => {
   const { changes, pass, canaryOf } = world();
   const Item = { by: { S: 'the last run' }, probe: { S: '7' } };
   canaryOf('z1', async (operation) => ({ json: operation === 'GetItem' ? { Item } : {} }));
@@ -241,7 +241,7 @@ it('a canary that begins anew does not take what its last run wrote for the writ
 });
 
 describe('another region of a global table', () => {
-  /** An endpoint without requests, with two tables in `west` and one in `north`. */
+  /** Simulates an idle endpoint that replicates two tables to `west` and one to `north`. */
   function replicating() {
     const { availability, changes, clock, pass } = world();
     const clocks = { clock, nowMs: () => clock.nowMs() };
@@ -265,25 +265,25 @@ describe('another region of a global table', () => {
         await pass(1_000);
       }
     };
-    return { run, changes, shown: () => alarmLines(availability.status()).join('\n') };
+    return { run, changes, alarmText: () => alarmLines(availability.status()).join('\n') };
   }
 
   it('raises one alarm while it is unreachable, but none for a restart', async () => {
-    const { run, changes, shown } = replicating();
+    const { run, changes, alarmText } = replicating();
     await run(15, 'lost');
     await run(30, 'well');
     expect(changes).toEqual([]);
     await run(300, 'lost');
-    expect(shown()).toMatch(/region west is unreachable, .* \d+ s behind: connection refused\?$/m);
+    expect(alarmText()).toMatch(/region west is unreachable, .* \d+ s behind: connection refused\?$/m);
     await run(75, 'well');
     expect(changes).toEqual(['+region west', '-region west']);
   });
 
-  it('raises the alarm if it responds but takes no writes', async () => {
-    const { run, shown } = replicating();
+  it('raises the alarm if it responds but accepts no writes', async () => {
+    const { run, alarmText } = replicating();
     await run(55, 'stuck');
-    expect(shown()).toBe('');
+    expect(alarmText()).toBe('');
     await run(20, 'stuck');
-    expect(shown()).toContain('the region west responds, but replication to it is');
+    expect(alarmText()).toContain('the region west responds, but replication to it is');
   });
 });

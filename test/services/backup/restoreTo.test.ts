@@ -1,4 +1,7 @@
-/** A region as it was at any time, from its archive: byte for byte what had been chosen by then. */
+/**
+ * Tests point-in-time restore of a region from its archive. The result must contain exactly the
+ * writes that had been chosen by that time.
+ */
 import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -27,7 +30,7 @@ const groups = 2;
 const placed = besides;
 const startMs = Date.parse('2026-03-01T09:30:00Z');
 const writesOfEach = 400;
-/** One a second in each group, of a few keys; every seventh deletes. */
+/** Each group receives one write per second to these keys. Every seventh write is a delete. */
 const keys = Array.from({ length: 40 }, (_, i) => `key ${i}`);
 const keysOf = (group: number): string[] => keys.filter((key) => groupOf(key, groups) === group);
 
@@ -54,7 +57,7 @@ beforeAll(async () => {
       entryOf(i + 1, { kind: 'write', call: `call ${group} ${i}`, key, value }),
     );
     const marks = written(group).map(({ atMs }, i) => ({ slot: i + 1, atMs }));
-    // Segments of five seconds, as a leader makes them.
+    // Write segments of five seconds, as a leader does.
     for (let at = 0; at < all.length; at += 5) {
       const part = { marks: marks.slice(at, at + 5) };
       expect(await archive.add(group, all.slice(at, at + 5), part)).toBe(at + 5);
@@ -70,7 +73,7 @@ beforeAll(async () => {
 });
 afterAll(() => rmSync(root, { recursive: true }));
 
-/** What each key had at a time; those that have nothing are left out. */
+/** Returns the expected items at a given time. Deleted keys are omitted. */
 function wasAt(atMs: number): ReadonlyMap<string, string> {
   const items = new Map<string, string>();
   for (const { key, value } of [1, 2].flatMap(written).filter((each) => each.atMs <= atMs)) {
@@ -94,7 +97,7 @@ async function itemsOf(data: string, node: string): Promise<ReadonlyMap<string, 
 
 const sorted = (items: ReadonlyMap<string, string>) => [...items].sort();
 
-it('holds on every node what was written up to that second, and nothing later', async () => {
+it('restores on every node the writes up to that second, and no later ones', async () => {
   for (const second of [0, 3, 4, 5, 131, 398, 399, 5_000]) {
     const data = join(root, `at ${second}`);
     const atMs = startMs + 1_000 * second + 999;
@@ -108,14 +111,14 @@ it('holds on every node what was written up to that second, and nothing later', 
   }
 });
 
-it('is empty of what was not there yet, and of the groups that were not asked for', async () => {
+it('leaves a group empty before its first write, or if it was not selected', async () => {
   const before = { from: from(), data: join(root, 'before'), atMs: startMs - 1, placed };
   expect((await restoreTo(before)).groups.map(({ slot }) => slot)).toEqual([0, 0]);
   const one = { from: from(), data: join(root, 'one'), atMs: startMs + 100_000, group: 2, placed };
   expect((await restoreTo(one)).groups.map(({ slot }) => slot)).toEqual([0, 101]);
 });
 
-it('gives no copy to a node that has left, and takes a backup without those, but not without the others', async () => {
+it('gives no replica to a node that has left, and restores a backup that lacks only such nodes', async () => {
   const grown = join(root, 'grown');
   const region = await readRegion(join(from(), 'region.json'));
   const [n1, n2, n3] = region.nodes as [NodeEntry, NodeEntry, NodeEntry];
@@ -137,7 +140,8 @@ it('gives no copy to a node that has left, and takes a backup without those, but
     expect(sorted(await itemsOf(data, node))).toEqual(sorted(wasAt(atMs)));
 
   const backup = join(root, 'of those that stay');
-  // As in a region whose replicas have moved: its config names the members that groups began with.
+  // Simulate a region whose replicas have moved: its config lists the initial members of the
+  // groups.
   const config = JSON.parse(readFileSync(join(data, 'region.json'), 'utf8')) as object;
   const { groups: first } = await readRegion(join(from(), 'region.json'));
   writeFileSync(join(data, 'region.json'), JSON.stringify({ ...config, groups: first }));
@@ -152,13 +156,13 @@ it('gives no copy to a node that has left, and takes a backup without those, but
   );
 });
 
-it('sends nothing to the data streams of the region itself', async () => {
+it('sends nothing to the Kinesis streams of the original region', async () => {
   const data = join(root, 'quiet');
   await restoreTo({ from: from(), data, atMs: startMs, placed });
   expect(await readRegion(join(data, 'region.json'))).not.toHaveProperty('kinesis');
 });
 
-it('is the same from snapshots, and says since when there is something to go back to', async () => {
+it('restores the same items from snapshots, and reports the earliest restorable time', async () => {
   const archive = new Archive(directoryStore(join(from(), 'archive')));
   for (const upTo of [100, 300]) {
     const references = new RebuiltCopy(archive, await memoryEngine(), { group: 1, upTo, writesOf });
@@ -179,7 +183,7 @@ it('is the same from snapshots, and says since when there is something to go bac
   expect(await restored(99)).toBeUndefined();
   expect([await restored(300), await restored(301)]).toEqual([at(299), at(299)]);
 
-  // Of the first group nothing is kept from before slot 100.
+  // Discard the history of group 1 before slot 100.
   const entry = entryOf(writesOfEach + 1, { kind: 'noop' });
   await archive.add(1, [entry], { keepFromMs: at(150) });
   const late = { from: from(), data: join(root, 'too old'), atMs: at(98), placed };
@@ -189,7 +193,7 @@ it('is the same from snapshots, and says since when there is something to go bac
   expect(await restored(100)).toBe(at(99));
 });
 
-it('has in a backup all that its archive needs to go back by', async () => {
+it('includes in a backup everything that a point-in-time restore needs from the archive', async () => {
   const [backup, data] = [join(root, 'backup'), join(root, 'brought back')];
   await backUp({ data: join(root, 'snapshot 301'), backup });
   await restore({ data, backup });
@@ -199,7 +203,7 @@ it('has in a backup all that its archive needs to go back by', async () => {
   expect((await restoreTo(again)).groups.map(({ slot }) => slot)).toEqual([301, 301]);
 });
 
-it('takes no backup for whole that was broken off while its archive was copied', async () => {
+it('rejects a backup that was interrupted while its archive was being copied', async () => {
   const backup = join(root, 'backup');
   rmSync(join(backup, 'archive.manifest'));
   await expect(restore({ data: join(root, 'without archive'), backup })).rejects.toThrow(
@@ -211,7 +215,7 @@ it.each([
   ['items', 0],
   ['items', 1],
   ['snapshot', 0],
-])('refuses a child that lacks the %s of its birth, with %i writes since', async (lost, writes) => {
+])('rejects a child group that lacks its base %s, with %i later writes', async (lost, writes) => {
   const region = join(root, `child ${lost} ${writes}`);
   const store = directoryStore(join(region, 'archive'));
   const archive = new Archive(store);
@@ -225,7 +229,7 @@ it.each([
   await expect(restoreTo(o)).rejects.toThrow('the base snapshot of group 1');
 });
 
-it('goes back where one leader had a slower clock than the one before', async () => {
+it('restores although one leader’s clock was behind its predecessor’s', async () => {
   const region = join(root, 'clocks');
   const archive = new Archive(directoryStore(join(region, 'archive')));
   const marked = (slot: number, atMs: number) => ({ marks: [{ slot, atMs }] });
@@ -236,7 +240,7 @@ it('goes back where one leader had a slower clock than the one before', async ()
   expect((await restoreTo(o)).groups.map(({ slot }) => slot)).toEqual([2, 0]);
 });
 
-it('starts, serves, is written to, and agrees with its own archive', async () => {
+it('yields a region that starts, serves reads and writes, and agrees with its own archive', async () => {
   const data = join(root, 'lives');
   const atMs = startMs + 200_000;
   await restoreTo({ from: from(), data, atMs, placed });
@@ -250,7 +254,7 @@ it('starts, serves, is written to, and agrees with its own archive', async () =>
     for (const key of keys) await client.put(key, 'after');
     for (const key of keys) expect(await client.get(key)).toBe('after');
     const signal = new AbortController().signal;
-    // A snapshot was broken off before the last scrub.
+    // Simulate a snapshot that was interrupted before the previous scrub.
     const store = directoryStore(join(data, 'archive'));
     const part = 'group-0000000002.items-0000000000000007-00000000';
     await store.put(part, Buffer.from('items'));

@@ -1,4 +1,4 @@
-/** What is made of processes that do not answer as they were asked. */
+/** Tests how the upgrade survey classifies processes that do not respond as expected. */
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { createServer, globalAgent } from 'node:https';
@@ -20,7 +20,7 @@ import { ids, threeNodes } from '../region/threeNodes.ts';
 
 const three = threeNodes({ leaseMs: 1_000, driftMs: 50 });
 
-it('takes a node for stopped only where nothing listens', async () => {
+it('considers a node stopped only if nothing listens on its port', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'triad-survey-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   for (const id of ids) mkdirSync(join(folder, id));
@@ -49,7 +49,7 @@ it('takes a node for stopped only where nothing listens', async () => {
   });
 });
 
-it('asks an endpoint by HTTPS, where its certificate is believed', async () => {
+it('queries an endpoint over HTTPS if its certificate is trusted', async () => {
   const { private: key, cert } = await generate([{ name: 'commonName', value: 'endpoint' }], {
     keyType: 'ec',
     algorithm: 'sha256',
@@ -75,7 +75,7 @@ it('asks an endpoint by HTTPS, where its certificate is believed', async () => {
   expect(await seen()).toMatchObject({ state: 'ready', ...program });
 });
 
-it('reads the address of an endpoint as a URL, or as HOST:PORT', () => {
+it('parses the address of an endpoint as a URL or as HOST:PORT', () => {
   expect(['https://[::1]', 'http://shop/', 'shop:8000'].map(endpointAt)).toEqual([
     { host: '::1', port: 443, isHttps: true },
     { host: 'shop', port: 80, isHttps: false },

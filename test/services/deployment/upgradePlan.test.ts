@@ -1,4 +1,4 @@
-/** Who goes next in an upgrade, and how far a region can go back. */
+/** Tests which process is restarted next in an upgrade, and how far a region can be rolled back. */
 import { expect, it } from 'vitest';
 import type { RegionStatus } from '../../../src/services/control/regionStatus.ts';
 import type { Survey, Surveyed } from '../../../src/services/deployment/survey.ts';
@@ -11,7 +11,10 @@ const [old, next] = [
 ];
 const ids = ['n1', 'n2', 'n3'];
 
-/** `changed`: by process, what is otherwise than in a region that runs `old`. n1 leads its one group. */
+/**
+ * Builds the survey of a region that runs `old` and has one group. `overrides` changes the fields
+ * of individual processes.
+ */
 function surveyOf(
   changed: Readonly<Record<string, Partial<Surveyed>>> = {},
   leader = 'n1',
@@ -34,7 +37,7 @@ function surveyOf(
 
 const all = Object.fromEntries([...ids, 'e', 'control'].map((name) => [name, next]));
 
-it('takes the nodes first, those that lead last of them, and goes back from the other end', () => {
+it('upgrades the nodes first, with leaders last among them, and rolls back from the other end', () => {
   const up = ['n2', 'n3', 'n1', 'e', 'control'];
   expect(upgradePlan(surveyOf(), next)).toMatchObject({ verdict: 'go', next: 'n2', order: up });
   expect(upgradePlan(surveyOf(all), next)).toMatchObject({ verdict: 'done', order: [] });
@@ -72,11 +75,11 @@ it.each([
   ],
   [surveyOf({ n2: { ...next, state: 'stopped' } }), 'n2 does not answer'],
   [surveyOf({}, ''), 'group 1 has no leader'],
-])('lets no node go while another one is not back: %#', (survey, why) => {
+])('restarts no node until the previous one has recovered: %#', (survey, why) => {
   expect(upgradePlan(survey, next)).toMatchObject({ verdict: 'wait', reasons: [why] });
 });
 
-it('lets no node go that alone joins two others', () => {
+it('does not restart a node that is the only link between two others', () => {
   const survey = surveyOf({
     n1: { peers: ['n3'] },
     n2: { peers: ['n3'] },
@@ -89,13 +92,13 @@ it('lets no node go that alone joins two others', () => {
   expect(upgradePlan(survey, next, 'n2').verdict).toBe('go');
 });
 
-it('begins with a node that is down anyway', () => {
+it('starts with a node that is already down', () => {
   const survey = surveyOf({ n3: { state: 'stopped' } });
   expect(upgradePlan(survey, next)).toMatchObject({ verdict: 'go', next: 'n3' });
   expect(upgradePlan(survey, next, 'n1').verdict).toBe('wait');
 });
 
-it('is not done before every process is seen to run the program', () => {
+it('is not done until every process is known to run the new version', () => {
   const stopped = surveyOf({ ...all, n3: { ...next, state: 'stopped' } });
   expect(upgradePlan(stopped, next)).toMatchObject({
     verdict: 'wait',
@@ -111,7 +114,7 @@ it('is not done before every process is seen to run the program', () => {
   }
 });
 
-it.each(['n2', 'e'])('lets no process go that cannot be asked: %s', (name) => {
+it.each(['n2', 'e'])('restarts no process while one cannot be queried: %s', (name) => {
   const survey = surveyOf({ ...all, [name]: { state: 'unknown', reasons: ['no answer'] } });
   const why = `${name} may be running but cannot be queried: no answer`;
   const waits = { verdict: 'wait', reasons: expect.arrayContaining([why]) };
@@ -121,26 +124,26 @@ it.each(['n2', 'e'])('lets no process go that cannot be asked: %s', (name) => {
   ]);
 });
 
-it('goes back no further than any one node has pinned', () => {
+it('does not roll back below the format that any node has pinned', () => {
   const survey = surveyOf({ ...all, n3: { ...next, pinned: 4 } });
   expect(upgradePlan(survey, old)).toMatchObject({ verdict: 'refused', backTo: 4, order: [] });
   expect(upgradePlan(survey, { reads: 4 }).verdict).toBe('go');
 });
 
-it('takes all for pinned that a program without pins may have written meanwhile', () => {
+it('treats as pinned every format that a version without pins may have written since', () => {
   const own = { region: 'shop', node: 'n1', history: '', groups: [], placement: '', grantMs: 0 };
   const recorded = { ...own, bears: true, formats: { pinned: 3, inUse: 3, starts: 7 } };
   const pins = [7, 8].map((starts) => keptIn({ ...recorded, starts }).pinned);
   expect([...pins, keptIn(own).pinned, keptIn(undefined).pinned]).toEqual([3, 5, 1, 0]);
 });
 
-it('lets a service go on, and not back, while the machine of a node is off', () => {
+it('lets a service upgrade, but not roll back, while a node’s machine is off', () => {
   const survey = surveyOf({ n2: { state: 'unknown', reasons: ['no answer'] } });
   const verdicts = [next, { reads: 2 }].map((to) => upgradePlan(survey, to, 'control').verdict);
   expect(verdicts).toEqual(['go', 'wait']);
 });
 
-it('lets a node go that the others refuse for its program', () => {
+it('upgrades a node that the others reject because of its version', () => {
   const refusing = { ...next, state: 'unready', inUse: 5, pinned: 5 } as const;
   const survey = surveyOf({ n1: refusing, n2: refusing });
   expect(upgradePlan(survey, next)).toMatchObject({ verdict: 'go', next: 'n3' });

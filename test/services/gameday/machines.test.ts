@@ -1,4 +1,7 @@
-/** Which ends of a process a game day holds against its region, and what it makes of those that do not start or end. */
+/**
+ * Tests which process exits a game day counts as failures, and how it handles processes that do not
+ * start or do not exit.
+ */
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
@@ -27,7 +30,7 @@ it.each([
   { asked: 'SIGTERM', does: 'process.exit(1)', failed: 1 },
   { asked: 'SIGTERM', does: 'process.exit(0)', failed: 0 },
   { asked: 'SIGKILL', does: '', failed: 0 },
-] as const)('finds $failed in a process that gets $asked, and does $does', async (end) => {
+] as const)('counts $failed failures for a process that receives $asked and runs $does', async (end) => {
   const findings = new Findings();
   const script = `for (const event of ['SIGTERM', 'message']) process.on(event, () => { ${end.does} });
     process.send('up');`;
@@ -41,14 +44,14 @@ it.each([
   expect(findings.failed).toBe(end.failed);
 });
 
-it('tells a process that it is a role, which leaves the first Ctrl-C to its starter', async () => {
+it('passes a process its role, so that it leaves the first Ctrl-C to its parent', async () => {
   const program = () => ['sh', '-c', `test "$${roleVariable}" = n1`] as const;
   const { signal } = new AbortController();
   const child = launch({ folder, program, findings: new Findings(), signal }, 'n1', []);
   expect(await once(child, 'exit')).toEqual([0, null]);
 });
 
-it('waits for a process that does not end no longer than its patience, nor than a Ctrl-C', async () => {
+it('stops waiting for a hung process after the timeout, or on Ctrl-C', async () => {
   const wedged = {
     region: { control: { host: '127.0.0.1' } },
     halt: () => new Promise(() => undefined),
@@ -61,7 +64,7 @@ it('waits for a process that does not end no longer than its patience, nor than 
   await expect(machines.stop(['n1'], interrupted)).rejects.toThrow('Ctrl-C');
 });
 
-/** A game day whose processes all fail at once. */
+/** Runs a game day whose processes all fail immediately. */
 const failingDay = (at: string) =>
   gameday({
     folder: at,
@@ -78,7 +81,7 @@ const failingDay = (at: string) =>
     signal: new AbortController().signal,
   });
 
-it('is stuck where its region does not start, keeps the log, and takes the folder again', async () => {
+it('reports a region that does not start as stuck, keeps the log, and can reuse the folder', async () => {
   const at = join(folder, 'unstarted');
   await expect(failingDay(at)).rejects.toThrow(Stuck);
   expect(readFileSync(join(at, 'gameday.log'), 'utf8')).toContain('no way');
@@ -87,7 +90,7 @@ it('is stuck where its region does not start, keeps the log, and takes the folde
   ).resolves.toBeUndefined();
 });
 
-it('refuses a region of which a port is in use', async () => {
+it('rejects a region if one of its ports is in use', async () => {
   const at = mkdtempSync(join(folder, 'busy-'));
   const [controlPort = 0] = await freePorts(1, '127.0.0.1');
   await devLayout({ folder: at, groups: 1, inMemory: false, controlPort });

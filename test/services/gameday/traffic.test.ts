@@ -1,4 +1,7 @@
-/** The traffic of a game day finds what a store does wrong: each fault is planted between it and a right one. */
+/**
+ * Checks that game day traffic detects a faulty store. Each test injects a fault between the
+ * traffic and a correct store.
+ */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { Bank, bankTable } from '../../../src/services/gameday/bank.ts';
 import type { Customer } from '../../../src/services/gameday/customer.ts';
@@ -33,7 +36,7 @@ const unanswered: Call = async (...request) => {
   return { is: 'unknown', body: {} };
 };
 
-/** His next requests go to `faults`, one each. */
+/** Creates a customer whose next requests are handled by `faults`, one request each. */
 function customerOf(name: string, faults: Call[]): Customer {
   const waiter = new Waiting(realClock, new AbortController().signal, 120_000);
   const call: Call = (...request) => (faults.shift() ?? calls.call)(...request);
@@ -43,7 +46,7 @@ function customerOf(name: string, faults: Call[]): Customer {
 const failed = ({ findings }: Customer): readonly string[] =>
   findings.results.flatMap(({ check, examples }) => examples.map((text) => `${check}: ${text}`));
 
-it.each(['read', 'change', 'remove'] as const)('finds a lost update by %s', async (deed) => {
+it.each(['read', 'change', 'remove'] as const)('detects a lost update on %s', async (deed) => {
   const faults: Call[] = [];
   const customer = customerOf(deed, faults);
   const orders = new Orders(customer, 'orders');
@@ -57,7 +60,7 @@ it.each(['read', 'change', 'remove'] as const)('finds a lost update by %s', asyn
   ]);
 });
 
-it('takes a write whose answer was lost for done, and not for a fault', async () => {
+it('treats a write whose response was lost as applied, not as a fault', async () => {
   const faults = [unanswered];
   const customer = customerOf('patient', faults);
   const orders = new Orders(customer, 'orders');
@@ -70,7 +73,7 @@ it('takes a write whose answer was lost for done, and not for a fault', async ()
 });
 
 it.each(['place', 'change', 'remove'] as const)(
-  'finds a condition that holds and fails, by %s',
+  'detects a condition that holds but is reported as failed, on %s',
   async (deed) => {
     const faults: Call[] = [];
     const customer = customerOf(`refused-${deed}`, faults);
@@ -84,7 +87,10 @@ it.each(['place', 'change', 'remove'] as const)(
   },
 );
 
-/** For these reasons; a number is a condition that failed on that balance. */
+/**
+ * Returns a call that cancels a transaction for these reasons. A number stands for a condition that
+ * failed on that balance.
+ */
 function cancelled(...reasons: readonly (string | number)[]): Call {
   const CancellationReasons = reasons.map((reason) =>
     typeof reason === 'string'
@@ -96,9 +102,9 @@ function cancelled(...reasons: readonly (string | number)[]): Call {
 }
 
 it.each([
-  ['too little', cancelled(0, 'None', 'None'), []],
-  ['enough', cancelled(1_000, 'None', 'None'), ['answers']],
-  ['no account', cancelled('ConditionalCheckFailed', 'None', 'None'), ['answers']],
+  ['an insufficient balance', cancelled(0, 'None', 'None'), []],
+  ['a sufficient balance', cancelled(1_000, 'None', 'None'), ['answers']],
+  ['a missing account', cancelled('ConditionalCheckFailed', 'None', 'None'), ['answers']],
   ['the receiver', cancelled('None', 0, 'None'), ['answers']],
 ] as const)('judges a transfer whose condition failed on %s', async (_what, fault, found) => {
   const customer = customerOf('banker', [fault]);
@@ -106,7 +112,7 @@ it.each([
   expect(failed(customer).map((text) => text.split(':')[0])).toEqual(found);
 });
 
-it('does not end a day on which no transfer commits', async () => {
+it('does not finish a game day in which no transfer commits', async () => {
   const conflict = cancelled('TransactionConflict', 'None', 'None');
   const call: Call = (operation, input) =>
     (operation === 'TransactWriteItems' ? conflict : calls.call)(operation, input);
@@ -142,7 +148,7 @@ it.each([
   expect(failed(customer).map((text) => text.split(':')[0])).toEqual(found);
 });
 
-it('has the same outages for a seed: nodes, racks of one zone, zones and the region', () => {
+it('generates the same outages from the same seed: nodes, racks, zones and the region', () => {
   const hosts = hostsOf(9);
   const day = (seed: number, of = hosts) => {
     const dice = new Dice(seed, 'outages');

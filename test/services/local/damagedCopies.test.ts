@@ -1,4 +1,7 @@
-/** A region whose copies all call themselves damaged at once, as where the code that reads is wrong. */
+/**
+ * Tests a region whose replicas all report damage at once, as they would after a bug in the read
+ * path.
+ */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -20,7 +23,7 @@ async function phases({ control }: RegionConfig): Promise<readonly string[]> {
   return status.groups[0]!.members.map(({ phase }) => phase);
 }
 
-/** Reads a key at all nodes at once, until all have found their copies damaged. */
+/** Reads a key from all nodes concurrently, until every replica has reported damage. */
 async function touchAll(region: RegionConfig, key: string): Promise<void> {
   const storage = region.nodes.filter(({ role }) => role === 'storage');
   while ((await phases(region)).some((phase) => phase !== 'damaged')) {
@@ -30,7 +33,7 @@ async function touchAll(region: RegionConfig, key: string): Promise<void> {
   }
 }
 
-it('stops, keeps everything, and serves again after a start', { timeout: limitMs }, async () => {
+it('stops serving, keeps all data, and serves again after a restart', { timeout: limitMs }, async () => {
   const folder = await mkdtemp(join(tmpdir(), 'triad-damaged-'));
   const [controlPort = 0] = await freePorts(1, '127.0.0.1');
   const o = { folder, groups: 1, inMemory: false, controlPort, leaseMs: 500 };

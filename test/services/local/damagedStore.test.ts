@@ -1,6 +1,6 @@
 /**
- * An item store that is damaged as a whole: its node starts all the same, is built anew, and one dead node
- * more costs no group.
+ * A node whose entire item store is damaged still starts and is rebuilt, so that no group becomes
+ * unavailable when another node then fails.
  */
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -56,7 +56,7 @@ const damages: Readonly<Record<string, (items: string) => Promise<void>>> = {
   },
 };
 
-it.each(Object.keys(damages))('is rebuilt if %s', { timeout: limitMs }, async (damage) => {
+it.each(Object.keys(damages))('the item store is rebuilt if %s', { timeout: limitMs }, async (damage) => {
   const folder = await mkdtemp(join(tmpdir(), 'triad-aside-'));
   const region = await regionIn(folder);
   const start = (node: string, fresh = false): Promise<NodeProcess> =>

@@ -1,6 +1,6 @@
 /**
- * Every kind of key and value that a user can pass comes back as it was written: from memory, from
- * the disk after a start, from copies that were built again, and from the archive.
+ * Every kind of key and value that a user can pass is read back unchanged: from memory, from disk
+ * after a restart, from rebuilt replicas, and from the archive.
  */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -23,14 +23,14 @@ const limitMs = 240_000;
 const groups = 2;
 const logger = pino({ level: 'silent' });
 
-/** Each is a key and a value. */
+/** Each string is used both as a key and as a value. */
 const corners = [
   ...['', ' ', 'k', '0', '10', '9', '01', '-0', 'null', 'undefined', 'false', '[]', '{"a":1}'],
   ...['__proto__', 'constructor', 'toString', 'hasOwnProperty', '\n', '\r\n', '\t', '../..', '%00'],
   ...['\0', '\0\0', 'k\0', '\0k', '\u007f', '\u0080', '\u00ff', '\u2028', '\u202e', '\u200b'],
-  // A byte order mark, what stands for bytes that are no text, and what is no character.
+  // A byte order mark, the replacement character, noncharacters, and multi-unit characters.
   ...['\ufeff', '\ufeffk', '\ufffd', '\uffff', '\u{10ffff}', '\u{10000}', '😀', '👩‍👩‍👧', 'ß', 'ẞ'],
-  // The same to the eye, and not the same text; and the order of UTF-16 is not that of UTF-8.
+  // Two strings that look the same but differ, and two that UTF-16 and UTF-8 order differently.
   ...['\u00e9', 'e\u0301', '\uff5e', '\u{1f600}k'],
   String.fromCharCode(...Array.from({ length: 256 }, (_, code) => code)),
   ...['k'.repeat(keyBytesMax), 'é'.repeat(keyBytesMax / 2), '\0'.repeat(keyBytesMax)],
@@ -56,13 +56,19 @@ async function regionIn(folder: string): Promise<RegionConfig> {
   return { ...config, nodes, control: next() };
 }
 
-/** Until the page says that the next node may go, and nobody is asked for anything else. */
+/**
+ * Polls the node's readiness page, without sending any other request, until the next node may be
+ * stopped.
+ */
 async function ready({ node }: NodeProcess): Promise<void> {
   const { host, port } = node.entry.http;
   while ((await fetch(`http://${host}:${port}/ready`)).status !== 200);
 }
 
-/** What differs, each value by its length; of `nodes` alone and any copy, or as the leader says. */
+/**
+ * Reads all items through `nodes`, and returns each mismatch as its key and the two value lengths.
+ * `get` reads from the leader, and `eventualGet` from any replica on those nodes.
+ */
 async function wrong(
   { nodes }: Pick<RegionConfig, 'nodes'>,
   all: ReadonlyMap<string, string>,
@@ -79,7 +85,7 @@ async function wrong(
   return found.flat();
 }
 
-it(`comes back as it was written (seed ${seed})`, { timeout: limitMs }, async () => {
+it(`every key and value is read back unchanged (seed ${seed})`, { timeout: limitMs }, async () => {
   const folder = await mkdtemp(join(tmpdir(), 'triad-values-'));
   const region = await regionIn(folder);
   const start = (node: string, fresh = false): Promise<NodeProcess> =>
@@ -90,10 +96,10 @@ it(`comes back as it was written (seed ${seed})`, { timeout: limitMs }, async ()
   try {
     for (const id of ids) running.set(id, await start(id, true));
     const client = connect(region.nodes, groups, { timeoutMs: limitMs });
-    // An empty value that is read before it is written to the disk was one whose sum was wrong.
+    // Regression: an empty value that was read before it reached the disk failed its checksum.
     await Promise.all([...all].map(([key, value]) => client.put(key, value)));
     expect(await wrong(region, all, 'get')).toEqual([]);
-    // Any copy answers, and hears a little later what is chosen.
+    // Any replica may answer, and followers learn of chosen slots slightly later.
     const late = { timeout: limitMs, interval: 10 };
     await expect.poll(() => wrong(region, all, 'eventualGet'), late).toEqual([]);
     const small = [...all].filter(([, { length }]) => length <= keyBytesMax);
@@ -101,7 +107,7 @@ it(`comes back as it was written (seed ${seed})`, { timeout: limitMs }, async ()
     expect(same).toEqual(small.map(() => true));
     client.close();
 
-    // Each machine is replaced by an empty one, as soon as the one before is ready.
+    // Replace each machine with an empty one, as soon as the previous one is ready.
     for (const node of region.nodes) {
       await running.get(node.id)!.close();
       await rm(join(folder, node.id), { recursive: true });

@@ -1,4 +1,4 @@
-/** Ports that are chosen now and listened on later are still free then. */
+/** Ports that are chosen in advance must still be free when the caller listens on them. */
 import { createServer } from 'node:net';
 import type { AddressInfo, Server } from 'node:net';
 import { afterEach, describe, expect, it, vi } from 'vitest';
@@ -27,13 +27,13 @@ describe('free ports', () => {
     expect(await Promise.all(ports.map(listen))).toEqual(ports);
   });
 
-  it('are none of those that whoever asks for any port is given meanwhile', async () => {
+  it('lie below the ephemeral ports that the system assigns in the meantime', async () => {
     const chosen = await freePorts(8, host);
     const given = await Promise.all(Array.from({ length: 500 }, () => listen(0)));
     expect(Math.max(...chosen)).toBeLessThan(Math.min(...given));
   });
 
-  it('leave out those that somebody listens on', async () => {
+  it('exclude ports that are in use', async () => {
     const [port = 0] = await freePorts(1, host);
     const taken = await Promise.all([1, 2, 3].map((i) => listen(port + i)));
     const ports = await freePorts(40, host);
@@ -41,10 +41,11 @@ describe('free ports', () => {
     expect(await Promise.all(ports.map(listen))).toEqual(ports);
   });
 
-  it('are none of those that another process has not listened on yet', async () => {
+  it('exclude ports that another process has chosen but is not yet listening on', async () => {
     const mine = await freePorts(20, host);
     vi.resetModules();
-    // Loaded anew it knows nothing of what was given, and begins to look in the same place.
+    // A fresh copy of the module has no record of the chosen ports, and starts its search at the
+    // same port.
     const other = await import('../../../src/services/local/freePorts.ts');
     const theirs = await other.freePorts(200, host);
     expect(theirs.filter((port) => mine.includes(port))).toEqual([]);

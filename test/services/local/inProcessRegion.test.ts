@@ -1,4 +1,7 @@
-/** A region in one process: it serves, ends whole, and comes back with what it held. */
+/**
+ * Tests a region that runs in one process: it serves requests, shuts down completely, and restarts
+ * with its data.
+ */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,7 +11,7 @@ import { connect } from '../../../src/services/requests/client.ts';
 import { freePorts } from '../../../src/services/local/freePorts.ts';
 import { startInProcessRegion } from '../../../src/services/local/inProcessRegion.ts';
 
-it('keeps in its folder what was written, and gives the folder and the ports back', async () => {
+it('persists writes in its folder, and releases the folder and the ports on close', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'triad-in-process-'));
   const [controlPort = 0] = await freePorts(1, '127.0.0.1');
   const o = { folder, groups: 2, inMemory: false, controlPort, leaseMs: 500 };

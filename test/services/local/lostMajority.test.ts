@@ -1,6 +1,7 @@
 /**
- * Two of three nodes lose their disks: an operator has the groups go on from the copy that is left, and
- * nobody hears the old data again. Or one does, while the others' logs are in doubt.
+ * Tests forced recovery. When two of three nodes lose their disks, an operator recovers the groups
+ * from the surviving replica, and the abandoned data is never served again. The last test loses one
+ * node while the logs of the other two are in doubt.
  */
 import { execa } from 'execa';
 import type { Result } from 'execa';
@@ -35,13 +36,13 @@ interface Begun {
   readonly running: Map<string, NodeProcess>;
   readonly start: (node: string, fresh?: boolean) => Promise<void>;
   readonly end: (node: string) => Promise<void>;
-  /** `triad recover`. */
+  /** Runs `triad recover`. */
   readonly command: (
     ...args: string[]
   ) => Promise<Pick<Result<{ encoding: 'utf8' }>, 'exitCode' | 'stdout' | 'stderr'>>;
 }
 
-/** Three nodes, and a host of log replicas. */
+/** Starts three storage nodes, and configures a host for log replicas. */
 async function begin(): Promise<Begun> {
   const folder = await mkdtemp(join(tmpdir(), 'triad-lost-'));
   const ports = await freePorts(9, '127.0.0.1');
@@ -69,13 +70,13 @@ async function begin(): Promise<Begun> {
 const lookAt = async (region: RegionConfig) =>
   recoveries(region, await nodeStatuses(region, undefined));
 
-it('goes on from the copy that is left', { timeout: limitMs }, async () => {
+it('recovers from the surviving replica', { timeout: limitMs }, async () => {
   const { folder, region, running, start, end, command } = await begin();
   const client = connect(region.nodes, groups, { timeoutMs: limitMs });
   await Promise.all(keys.map((key) => client.put(key, `of ${key}`)));
   const look = () => lookAt(region);
   expect(await look()).toEqual({ possible: [], stuck: [] });
-  // All that was acknowledged is on n1, too.
+  // Wait until n1 also has every acknowledged write.
   const slots = (id: string) =>
     [...running.get(id)!.node.replicas.values()].map((each) => each.state.commit);
   await vi.waitFor(() => expect(slots('n1')).toEqual(slots('n2')), limitMs);
@@ -114,7 +115,7 @@ it('goes on from the copy that is left', { timeout: limitMs }, async () => {
   await Promise.all(keys.map((key) => client.put(key, 'after')));
   expect(await look()).toEqual({ possible: [], stuck: [] });
 
-  // What n3 had comes back all the same: nobody hears it, and it ends.
+  // n3 returns with its old folder. The other nodes reject it, and it stops.
   await cp(join(folder, 'old'), join(folder, 'n3'), { recursive: true });
   await start('n3');
   expect((await running.get('n3')!.failed).message).toMatch(
@@ -127,7 +128,7 @@ it('goes on from the copy that is left', { timeout: limitMs }, async () => {
 });
 
 it(
-  'has what the archive has beyond that copy, and is whole again',
+  'recovers the archived writes that the surviving replica lacks, and heals fully',
   { timeout: limitMs },
   async () => {
     const { folder, region, running, start, end } = await begin();
@@ -136,14 +137,15 @@ it(
     await Promise.all(keys.map((key) => client.put(key, `of ${key}`)));
     await end('n3');
     await Promise.all(keys.map((key) => client.put(key, 'later')));
-    // A leader takes writes before it has a lease, and archives nothing until then.
+    // A leader accepts writes before it has a lease, but archives nothing until then.
     for (let group = 1; group <= groups; group += 1) {
       const leads = () =>
         [...running.values()].find(({ node }) => node.replicas.get(group)?.serving);
       const leader = await vi.waitUntil(leads, limitMs);
       await leader.node.archiver!.request(group);
     }
-    // The first node gave the region its history; nothing is left but its archive and an old copy.
+    // The first node created the region's history ID. Now only the archive and an outdated replica
+    // are left.
     for (const id of ['n1', 'n2']) {
       await end(id);
       await rm(join(folder, id), { recursive: true });
@@ -170,18 +172,18 @@ it(
   },
 );
 
-it('loses nothing where two logs in doubt are left', { timeout: limitMs }, async () => {
+it('loses no write if the two surviving logs are in doubt', { timeout: limitMs }, async () => {
   const { folder, region, running, start, end, command } = await begin();
   const client = connect(region.nodes, groups, { timeoutMs: limitMs });
   await Promise.all(keys.map((key) => client.put(key, 'before')));
-  // A node that begins with its region takes part only once it has met the first one.
+  // A node of a new region participates only once it has connected to the first node.
   const hasHeard = (id: string): boolean =>
     [...running.get(id)!.node.replicas.values()].some(({ state }) => state.log.length > 0);
   await vi.waitUntil(() => ids.every(hasHeard), limitMs);
-  // Only n2 and n3 have these: to go on from the copy of n1 alone would lose them.
+  // Only n2 and n3 have these writes, so recovering from n1 alone would lose them.
   await end('n1');
   await Promise.all(keys.map((key) => client.put(key, `of ${key}`)));
-  // These may go with the end of a log.
+  // These writes may be lost when the tail of a log is torn.
   await Promise.all(keys.map((key) => client.put(`after ${key}`, '')));
   for (const id of ['n2', 'n3']) await end(id);
   for (const id of ['n1', 'n2']) {

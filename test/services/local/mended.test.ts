@@ -1,4 +1,7 @@
-/** What a scrub finds wrong is put right: a copy from the others, the archive from a copy that has it. */
+/**
+ * Tests that a scrub repairs the damage it finds: a replica from the other replicas, and the
+ * archive from a replica that still has the data.
+ */
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -67,8 +70,8 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
-describe('a scrub that mends', { timeout: limitMs }, () => {
-  it('has the archive written again from a log that holds it', async () => {
+describe('a scrub with repair enabled', { timeout: limitMs }, () => {
+  it('rewrites a damaged segment from a log that still holds its entries', async () => {
     await client.put('k0', 'later');
     expect((await scrubbed()).verdict).toBe('equal');
     flip(segments().at(-1)!);
@@ -77,7 +80,7 @@ describe('a scrub that mends', { timeout: limitMs }, () => {
     expect([verdict, mended]).toEqual(['equal', [expect.stringMatching(/rewritten from n\d/)]]);
   });
 
-  it('removes a damaged snapshot, and makes another', async () => {
+  it('removes a damaged snapshot, and creates a new one', async () => {
     const snapshots = () => readdirSync(archived()).filter((name) => name.includes('.snapshot-'));
     expect(snapshots()).toHaveLength(1);
     flip(join(archived(), snapshots()[0]!));
@@ -85,7 +88,7 @@ describe('a scrub that mends', { timeout: limitMs }, () => {
     expect([verdict, mended?.length, snapshots().length]).toEqual(['equal', 1, 1]);
   });
 
-  it('has a copy built anew that says something else than all others', async () => {
+  it('rebuilds a replica that differs from all the others', async () => {
     await running.get('n2')!.close();
     const disk = await realDisk(join(folder, 'n2'));
     const engine = await diskEngine(disk, join(folder, 'n2/items'));
@@ -105,10 +108,10 @@ describe('a scrub that mends', { timeout: limitMs }, () => {
     expect(await client.get('k7')).toBe('v7');
   });
 
-  it('gives up what nobody has any more, and says what that costs', async () => {
+  it('abandons entries that no replica holds any more, and reports the consequence', async () => {
     rmSync(segments()[0]!);
     expect((await scrubbed()).verdict).toBe('differs');
-    // As if no log held it any more.
+    // Passing no links simulates that no log holds the entries any more.
     const archive = new Archive(directoryStore(join(folder, 'archive')));
     const told = await mend(await scrubbed(), { links: [], archive, signal });
     expect(told).toEqual([expect.stringContaining('cannot be restored')]);

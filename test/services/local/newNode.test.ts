@@ -1,6 +1,7 @@
 /**
- * A node that is added to a region that runs gets its share, and one that is to leave is emptied: by a
- * rolling restart with the new config, while the clients of before go on.
+ * A node that is added to a running region receives its share of replicas, and a leaving node is
+ * drained. The new config takes effect through a rolling restart, while existing clients continue
+ * to work.
  */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -24,7 +25,7 @@ const groups = 4;
 const logger = pino({ level: 'silent' });
 const keys = Array.from({ length: 40 }, (_, i) => `k${i}`);
 
-/** How many members of groups stand on each node. */
+/** Returns the number of group members on each node. */
 async function shares({ control, nodes }: RegionConfig): Promise<readonly number[]> {
   const page = await fetchPage(control, '/status');
   const members = (page as RegionStatus).groups.flatMap((group) => group.members);
@@ -32,7 +33,7 @@ async function shares({ control, nodes }: RegionConfig): Promise<readonly number
   return nodes.map(({ id }) => members.filter(({ node }) => node === id).length);
 }
 
-it('is filled, and another one emptied, with nothing lost', { timeout: limitMs }, async () => {
+it('fills a new node and drains a leaving one without losing data', { timeout: limitMs }, async () => {
   const folder = await mkdtemp(join(tmpdir(), 'triad-new-node-'));
   const ports = await freePorts(9, '127.0.0.1');
   const next = () => ({ host: '127.0.0.1', port: ports.pop()! });
@@ -56,7 +57,8 @@ it('is filled, and another one emptied, with nothing lost', { timeout: limitMs }
   await expect(find('127.0.0.1:1')).rejects.toThrow('no control plane answers at 127.0.0.1:1');
   await Promise.all(keys.map((key) => client.put(key, `of ${key}`)));
 
-  // The control plane knows of the new node before the others do: nothing goes there yet.
+  // The control plane learns of the new node before the other nodes do, so no replica moves there
+  // yet.
   let control = await startControl(after, logger);
   running.set('n4', await start(after, 'n4'));
   for (const id of ids) {

@@ -1,4 +1,4 @@
-/** What fails to start, or to be filled, takes back its own files and nobody else's. */
+/** A start or a backup that fails removes its own files, and no others. */
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -30,13 +30,13 @@ it.each([
   { others: [], left: [] },
   { others: ['regions/b'], left: ['regions', 'regions/b'] },
   { others: ['regions/a/b'], left: ['regions', 'regions/a', 'regions/a/b'] },
-])('leaves $others of a start that fails', async ({ others, left }) => {
+])('keeps $others after a failed start', async ({ others, left }) => {
   const start = failing('regions/a/n1/items', 'regions/a/archive/some', ...others);
   await expect(inRegionFolder(await layout('regions/a'), start)).rejects.toThrow('it fails');
   expect(all()).toEqual(left);
 });
 
-it('leaves a new folder to the one of two starts that has got it', async () => {
+it('leaves a new folder to whichever of two concurrent starts locked it', async () => {
   const o = await layout('new');
   const start = () => inRegionFolder(o, ({ release }) => Promise.resolve({ close: release }));
   const ends = await Promise.allSettled([start(), start()]);
@@ -45,13 +45,13 @@ it('leaves a new folder to the one of two starts that has got it', async () => {
   expect(all()).toEqual(['new', 'new/region.json']);
 });
 
-it('leaves the backup beside one that fails', async () => {
+it('keeps a backup that is next to a failed one', async () => {
   const fill = failing('backups/a/n1', 'backups/b');
   await expect(filling(join(root, 'backups/a'), fill)).rejects.toThrow('it fails');
   expect(all()).toEqual(['backups', 'backups/b']);
 });
 
-it('lets one of two fill a folder', async () => {
+it('lets only one of two concurrent writers fill a folder', async () => {
   const folder = join(root, 'backup');
   const fill = (name: string) => () => Promise.resolve(writeFileSync(join(folder, name), ''));
   const ends = await Promise.allSettled([filling(folder, fill('a')), filling(folder, fill('b'))]);

@@ -9,7 +9,7 @@ const [first, second] = [placedAfter + 1, placedAfter + 2];
 const parent = led(first, { until: 'M', generation: 2 });
 const child = led(second, { from: 'M', generation: 2 });
 
-it('is told all once, and then what has changed, by whoever leads', async () => {
+it('receives all routes from a leader once, and then only the changes', async () => {
   const world = new MetadataWorld();
   const one = await world.serve(0);
   const others = Array.from({ length: 100 }, (_, i) =>
@@ -27,7 +27,7 @@ it('is told all once, and then what has changed, by whoever leads', async () => 
   expect([two.server.news, two.server.routes.digest]).toEqual([102, one.server.routes.digest]);
 });
 
-it('is told all again where it has heard less than a node remembers', async () => {
+it('receives all routes again if it has missed more changes than a node retains', async () => {
   const world = new MetadataWorld();
   const left = leftMax + 50;
   const replicas = new Map<number, Told>([[first, led(first)]]);
@@ -49,7 +49,7 @@ it('is told all again where it has heard less than a node remembers', async () =
   expect([one.server.news, ledBySomebody()]).toEqual([left + 2, 1]);
 });
 
-it('is asked once for each request of a router, which learns what is newer', async () => {
+it('is queried once for each request of a router, which learns newer routes', async () => {
   const world = new MetadataWorld();
   const servers = [(await world.serve(0)).server, (await world.serve(1)).server];
   world.tell('n1', new Map([parent, child].map((each) => [each.group, each])));
@@ -74,13 +74,13 @@ it('is asked once for each request of a router, which learns what is newer', asy
 });
 
 it.each([0, 0.5, 0.9975])(
-  'is asked as often where %d of the requests know the way',
+  'is queried equally often at a cache hit rate of %d',
   async (hits) => {
     const world = new MetadataWorld();
     const servers = [(await world.serve(0)).server, (await world.serve(1)).server];
     const served = (): number => servers.reduce((sum, { asked }) => sum + asked, 0);
     let reads = 0;
-    // Its clock stands still, so that no record grows old: a request misses where its table is new.
+    // The cache's clock is frozen, so no record expires: a request misses only if its table is new.
     const caches = new Caches(world.router(), new SimulatedClock(), async (of) => {
       if (of === 'metadata') reads += 1;
     });
@@ -99,7 +99,7 @@ it.each([0, 0.5, 0.9975])(
   },
 );
 
-it('is done without where it is gone, and asked again where another instance answers', async () => {
+it('is skipped while it is down, and queried again once another instance responds', async () => {
   const world = new MetadataWorld();
   const router = world.router();
   const askFor = async (ms: number): Promise<void> => {

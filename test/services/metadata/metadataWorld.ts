@@ -1,4 +1,4 @@
-/** Storage nodes, instances of the metadata service and routers in a simulated world. */
+/** A simulated cluster of storage nodes, metadata service instances and routers. */
 import { RouteServer } from '../../../src/services/metadata/routeServer.ts';
 import { RouteNews } from '../../../src/services/node/routeNews.ts';
 import type { Told } from '../../../src/services/node/routeNews.ts';
@@ -10,13 +10,13 @@ import { ProcessLife } from '../../simulation/processLife.ts';
 import { SeededRandom } from '../../simulation/seededRandom.ts';
 
 const region = 'r';
-/** So many groups that a node leads no more are kept to be told. */
+/** How many groups a node remembers for reporting after it has stopped leading them. */
 export const leftMax = 100;
 export const table = 't'.repeat(16);
 
 export const whole: Range = { table, group: 0, from: '', until: null, generation: 1, child: null };
 
-/** A group beyond those of the config, as its leader has it. */
+/** Builds the leader's replica of a group that is not listed in the config. */
 export const led = (group: number, range: Partial<Range> = {}, round = 1): Told => ({
   group,
   lasting: { phase: 'leader', ballot: { epoch: 1, round, replica: 'n' } },
@@ -37,7 +37,7 @@ export class MetadataWorld {
     return new ProcessLife(host, this.events, this.#random, { rate: 1, stoodStillUs: 0, setUs: 0 });
   }
 
-  /** Gives what ends it. */
+  /** Starts an instance, and returns its server and a function that stops it. */
   async serve(
     instance: number,
   ): Promise<{ readonly server: RouteServer; readonly end: () => void }> {
@@ -68,7 +68,7 @@ export class MetadataWorld {
     return new Router({ instances: this.instances, region, wire, clock: life.clock });
   }
 
-  /** The host's links break, and nothing comes through until what this gives is called. */
+  /** Resets the host's links and drops its traffic, until the returned function is called. */
   cutOff(host: string): () => void {
     const heals = this.instances.flatMap((to) => [
       this.#network.cut(host, to.host),

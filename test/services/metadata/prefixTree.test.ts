@@ -8,7 +8,7 @@ const step = fc.oneof(
   fc.record({ delete: key }),
 );
 
-it('finds what a sorted list finds: the same key, the next below and above, and ranges', () => {
+it('agrees with a sorted list on exact, floor, ceiling and range lookups', () => {
   fc.assert(
     fc.property(
       fc.array(step, { maxLength: 200 }),
@@ -43,7 +43,7 @@ it('finds what a sorted list finds: the same key, the next below and above, and 
   );
 });
 
-it('takes less than 80 bytes for a partition, whatever was put there and removed before', () => {
+it('uses less than 80 bytes per partition, however often its values were replaced', () => {
   const tree = new PrefixTree();
   const partitions = 20_000;
   const of = (i: number): Buffer =>

@@ -1,4 +1,4 @@
-/** What an instance of the metadata service answers, link by link. */
+/** Tests that an instance of the metadata service keeps the responses of its links separate. */
 import { expect, it } from 'vitest';
 import { RouteServer } from '../../../src/services/metadata/routeServer.ts';
 import { writeHello } from '../../../src/services/requests/hello.ts';
@@ -8,7 +8,7 @@ import { table } from './metadataWorld.ts';
 
 const address = { host: 'm1', port: 1 };
 
-it('answers one link as ever after another one asked for what is no key', async () => {
+it('still answers one link correctly after another has sent a malformed key', async () => {
   let events: LinkEvents | undefined;
   const listen: Wire['listen'] = async (_, given) => {
     events = given;

@@ -1,11 +1,14 @@
-/** Answers of the metadata service name no table: they are known by their order on one link alone. */
+/**
+ * Responses of the metadata service name no table, so a router matches them to its lookups only by
+ * their order on a link.
+ */
 import { expect, it, vi } from 'vitest';
 import { SimulatedClock } from '../../../bench/lessons/simulatedClock.ts';
 import { Router } from '../../../src/services/router/router.ts';
 import type { Link, Wire } from '../../../src/world/wire.ts';
 import { table, whole } from './metadataWorld.ts';
 
-it('keeps the link that has questions open when a slow dial brings another', async () => {
+it('keeps the link with outstanding lookups when a slow dial yields a second link', async () => {
   const clock = new SimulatedClock();
   const dials: ((link: Link) => void)[] = [];
   const wire = { connect: () => new Promise((done) => dials.push(done)) } as unknown as Wire;

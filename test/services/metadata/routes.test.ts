@@ -9,7 +9,10 @@ import type { RouteNews } from '../../../src/services/requests/routeCodec.ts';
 const tables = ['a'.repeat(16), 'b'.repeat(16)];
 const places = ['-', 'A', 'B', 'C', 'D', 'E', 'F', 'G', 'Z'];
 
-/** All that groups of a table have said while they split at these places, whoever has them then. */
+/**
+ * Returns every route update that a table's groups publish while the table splits at these key
+ * hashes.
+ */
 function saidBy(table: string, ats: readonly string[]): readonly RouteNews[] {
   const first: Range = { table, group: 1, from: '', until: null, generation: 1, child: null };
   const ranges = [first];
@@ -33,11 +36,11 @@ const told = fc
   .tuple(
     ...tables.map((table) => fc.array(fc.constantFrom(...places)).map((at) => saidBy(table, at))),
   )
-  .chain((news) =>
-    fc.tuple(fc.constant(news.flat()), fc.shuffledSubarray(news.flat(), { minLength: 0 })),
+  .chain((updates) =>
+    fc.tuple(fc.constant(updates.flat()), fc.shuffledSubarray(updates.flat(), { minLength: 0 })),
   );
 
-it('knows of each place what the spec knows, and all that heard the same have one digest', () => {
+it('agrees with the spec on the owner of each key hash, and has a digest independent of order', () => {
   fc.assert(
     fc.property(told, ([all, some]) => {
       const [late, inOrder] = [new Routes(), new Routes()];
@@ -64,7 +67,7 @@ it('knows of each place what the spec knows, and all that heard the same have on
   );
 });
 
-it('takes the leader of the newer ballot, and nobody where that one leads no more', () => {
+it('keeps the leader of the newest ballot, and has none once that node leaves', () => {
   const routes = new Routes();
   const [news] = saidBy(tables[0]!, []);
   const leader = (): string => [...routes.all()][0]!.route.leader;
@@ -78,7 +81,7 @@ it('takes the leader of the newer ballot, and nobody where that one leads no mor
   expect(leader()).toBe('n3');
 });
 
-it('forgets what nobody leads any more, unless somebody leads it meanwhile', () => {
+it('evicts a route without a leader, unless it gets a leader again in the meantime', () => {
   const routes = new Routes();
   const [gone, back] = tables.map((table) => saidBy(table, [])[0]!);
   const tell = (news: RouteNews, leader: string, round: number): boolean =>

@@ -1,4 +1,4 @@
-/** Runs of `triad keys` that would lock a region out of itself. */
+/** Tests runs of `triad keys` that could lock the processes of a region out of it. */
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -28,7 +28,7 @@ const make = (o: Partial<Parameters<typeof makeKeys>[0]> = {}): Promise<MadeKeys
 const texts = (): readonly string[] =>
   readdirSync(folder).map((name) => readFileSync(join(folder, name), 'utf8'));
 
-it('changes nothing where the authority is elsewhere, or an outdated copy of it was put back', async () => {
+it('changes nothing if the CA file is missing, or an outdated copy of it was restored', async () => {
   await expect(make(change)).rejects.toThrow('put authority.pem back');
   await make();
   const path = join(folder, 'authority.pem');
@@ -44,7 +44,7 @@ it('changes nothing where the authority is elsewhere, or an outdated copy of it 
   }
 });
 
-it('does a step of a change again that was cut short, with or without being asked to', async () => {
+it('repeats an interrupted step of a CA rotation, whether or not a rotation is requested', async () => {
   await make();
   const rename: Disk['rename'] = (from, to) =>
     to === 'n1.node.pem' ? Promise.reject(new Error('cut short')) : disk.rename(from, to);
@@ -56,13 +56,13 @@ it('does a step of a change again that was cut short, with or without being aske
   expect([...steps, (await make()).step]).toEqual(['believed', 'signs', 'alone', undefined]);
 });
 
-it('lets one of two runs at once write', async () => {
+it('lets only one of two concurrent runs write', async () => {
   const ends = await Promise.allSettled([make(), make()]);
   const refused = ends.flatMap((end) => (end.status === 'rejected' ? String(end.reason) : []));
   expect(refused).toEqual([expect.stringContaining('another `triad keys`')]);
 });
 
-it('tells that files end with their authority', async () => {
+it('reports that certificates expire together with their CA', async () => {
   const old = await make({ nowMs: Date.now() - 3_644.5 * dayMs });
   expect([old.authorityDaysLeft, (await make()).authorityDaysLeft]).toEqual([undefined, 5]);
   const { endsMs } = new KeyFile(join(folder, 'client.pem'));

@@ -1,4 +1,7 @@
-/** Links of a region that has keys: who has none, or others, reads nothing and is heard by nobody. */
+/**
+ * Tests mutual TLS on a region's links. A process without keys, or with another region's keys, can
+ * neither read nor send anything.
+ */
 import { once } from 'node:events';
 import { copyFileSync, mkdtempSync, rmSync, statSync } from 'node:fs';
 import { connect as connectPlainly } from 'node:net';
@@ -38,7 +41,7 @@ async function make(name = 'region', changeAuthority = false): Promise<MadeKeys>
 }
 const file = (name: string, where = 'region'): string => join(folder, where, `${name}.pem`);
 
-/** Answers each frame by who sent it. */
+/** Starts a listener that answers each frame with the sender's name. */
 async function listen(keys: KeyFile): Promise<void> {
   const events = {
     ...ignored,
@@ -47,7 +50,7 @@ async function listen(keys: KeyFile): Promise<void> {
   listener = await makeWire({ stalledMs, keys }).listen({ host, port: 0 }, events);
 }
 
-/** What a listener answers; undefined where it hangs up. */
+/** Returns the listener's answer, or undefined if it closes the connection. */
 async function asked(keys: KeyFile | undefined): Promise<string | undefined> {
   return new Promise((done, failed) => {
     const events = {
@@ -63,7 +66,7 @@ async function asked(keys: KeyFile | undefined): Promise<string | undefined> {
 }
 
 describe('a node with keys', () => {
-  it('hears those of its region, by the names in their certificates', async () => {
+  it('accepts the processes of its region, identified by the names in their certificates', async () => {
     const { files } = await make();
     expect(files).toEqual([
       ...region.nodes.map(({ id }) => `${id}.node.pem`),
@@ -76,7 +79,7 @@ describe('a node with keys', () => {
     expect(await asked(new KeyFile(file('client')))).toBe('client');
   });
 
-  it('hears nobody without keys, or with those of another authority', async () => {
+  it('rejects a peer without keys, or with keys from another CA', async () => {
     await make();
     await make('other');
     await listen(new KeyFile(file('n1.node')));
@@ -84,7 +87,7 @@ describe('a node with keys', () => {
     await expect(asked(new KeyFile(file('n2.node', 'other')))).rejects.toThrow(/certificate/);
   });
 
-  it('is not taken for one where it is a client', async () => {
+  it('cannot be impersonated with a client certificate', async () => {
     await make();
     await listen(new KeyFile(file('client')));
     await expect(asked(new KeyFile(file('n2.node')))).rejects.toThrow(
@@ -92,7 +95,7 @@ describe('a node with keys', () => {
     );
   });
 
-  it('speaks to those without keys while keys are offered, and they to it', async () => {
+  it('communicates in both directions with peers without keys while mTLS is optional', async () => {
     await make();
     await listen(new KeyFile(file('n1.node'), true));
     expect(await asked(undefined)).toBe('nobody');
@@ -105,7 +108,7 @@ describe('a node with keys', () => {
     expect(await asked(new KeyFile(file('n2.node'), true))).toBe('plain');
   });
 
-  it('drops who sends something else than TLS at once, and closes all the same', async () => {
+  it('immediately drops a peer that does not speak TLS, and can close despite a silent peer', async () => {
     await make();
     await listen(new KeyFile(file('n1.node')));
     const socket = connectPlainly(listener!.address).on('error', () => undefined);
@@ -119,8 +122,8 @@ describe('a node with keys', () => {
   });
 });
 
-describe('the file of another process', () => {
-  it('is refused at the start', async () => {
+describe('the key file of another process', () => {
+  it('is rejected at startup', async () => {
     await make('region.keys');
     const config = join(folder, 'region.json');
     const keys = (): unknown => keysFor({ region, config, role: 'node', name: 'n1' });
@@ -129,7 +132,7 @@ describe('the file of another process', () => {
     expect(keys).toThrow("was issued to n2 in 'local', not to n1 in 'local'");
   });
 
-  it('does not take the place of its own while it runs', async () => {
+  it('does not replace the keys of a running process', async () => {
     await make();
     const started = performance.now();
     let aheadMs = 0;
@@ -142,8 +145,8 @@ describe('the file of another process', () => {
   });
 });
 
-describe('another authority', () => {
-  it('takes the place of the last in three steps; neighbours understand each other at each', async () => {
+describe('a new CA', () => {
+  it('replaces the old one in three steps, and processes one step apart can communicate', async () => {
     await make();
     const started = performance.now();
     let aheadMs = 0;
@@ -156,7 +159,7 @@ describe('another authority', () => {
       expect(running.secure.cert).not.toBe(replaced.secure.cert);
       expect(await asked(new KeyFile(file('n2.node'))), step).toBe('n2');
       await listener!.close();
-      // The new file counts for links that are made later, without a restart.
+      // The new file applies to later connections, without a restart.
       aheadMs += 10_000;
       expect(running.secure.cert).toBe(replaced.secure.cert);
     }
@@ -165,8 +168,8 @@ describe('another authority', () => {
   });
 });
 
-describe('pages of a process with keys', () => {
-  it('are for its region alone, but whether it lives', async () => {
+describe('the HTTP pages of a process with keys', () => {
+  it('require a certificate of the region, except for the health check', async () => {
     await make();
     const keys = new KeyFile(file('n1.node'));
     const address = { host, port: 20_000 + (process.pid % 20_000) };
@@ -191,14 +194,14 @@ describe('pages of a process with keys', () => {
   });
 });
 
-describe('a region that other machines reach', () => {
+describe('a region that other machines can reach', () => {
   const open: RegionConfig = { ...region, control: { host: '10.0.0.9', port: 7400 } };
   const asNode = (over: object) => {
     const config = join(folder, 'region.json');
     return keysFor({ region: open, config, role: 'node', name: 'n1', ...over });
   };
 
-  it('does not begin without keys, and goes on without them with a warning', async () => {
+  it('cannot be created without keys, but an existing one starts with a warning', async () => {
     const next = /10\.0\.0\.9:7400 can be reached.*Run `triad keys --config/;
     expect(() => asNode({ isNew: true })).toThrow(next);
     const warn = vi.fn();

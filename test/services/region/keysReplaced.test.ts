@@ -1,4 +1,4 @@
-/** Key files that are replaced under processes that run. */
+/** Tests key files that are replaced while their processes are running. */
 import { copyFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -41,13 +41,13 @@ async function make(o: Partial<Parameters<typeof makeKeys>[0]> = {}): Promise<vo
   await makeKeys({ region: three, disk, changeAuthority: false, nowMs: Date.now(), ...o });
 }
 
-/** The next step, and the time in which all have read it. */
+/** Performs the next step of a CA rotation, and waits until every process has reloaded its file. */
 async function step(): Promise<void> {
   await make({ changeAuthority: true });
   vi.advanceTimersByTime(lookMs);
 }
 
-/** Gives where it listens. */
+/** Starts a listener, and returns its address. */
 async function listen(
   keys: KeyRing,
   frame: (content: Buffer, link: Link) => void,
@@ -58,7 +58,10 @@ async function listen(
   return listener.address;
 }
 
-/** Gives what tells whether a frame still comes back by one link. */
+/**
+ * Opens a link to an echo server. Returns a function that checks whether the link still echoes a
+ * frame.
+ */
 async function linked(from: KeyRing, to: KeyRing): Promise<() => Promise<boolean>> {
   const address = await listen(to, (content, link) => link.send(content));
   let told: (isOpen: boolean) => void = () => undefined;
@@ -71,7 +74,7 @@ async function linked(from: KeyRing, to: KeyRing): Promise<() => Promise<boolean
     });
 }
 
-it('closes links with a certificate of the last authority, at either end, once that is forgotten', async () => {
+it('closes links that use the old CA at either end, once that CA is no longer trusted', async () => {
   await make();
   const [running, copied] = [new KeyFile(file('n1.node')), copyOf('n2.node')];
   const links = [await linked(copied, running), await linked(running, copied)];
@@ -86,7 +89,7 @@ it('closes links with a certificate of the last authority, at either end, once t
   expect(await open()).toEqual([false, false, true]);
 });
 
-it('shows no more pages by a connection that was kept from then', async () => {
+it('serves no more pages over a keep-alive connection from the old CA', async () => {
   await make();
   const [address, agents] = [await free(), keptAgents()];
   const pages = { '/status': () => jsonPage('secret') };
@@ -101,7 +104,7 @@ it('shows no more pages by a connection that was kept from then', async () => {
   await expect(page()).rejects.toThrow();
 });
 
-it('hears a client that was given the path of its file before the authority changed', async () => {
+it('accepts a client that was given the path of its key file before the CA was rotated', async () => {
   await make();
   let heard: (link: Link) => void = () => undefined;
   const address = await listen(new KeyFile(file('n1.node')), (_, link) => heard(link));
@@ -113,7 +116,7 @@ it('hears a client that was given the path of its file before the authority chan
   expect(link.identity?.name).toBe('client');
 });
 
-it('tells at /health and in the log of an end that is near, and of a file that is not in force', async () => {
+it('reports an expiring certificate and an unusable key file at /health and in the log', async () => {
   const [address, http] = [await free(), await free()];
   const region = { ...three, metadata: [{ id: 'm1', address, http }] };
   await make({ region, nowMs: Date.now() - 819.5 * 86_400_000 });

@@ -1,13 +1,13 @@
-/** Addresses as people type them. */
+/** Tests the parsing of addresses that users type. */
 import { expect, it } from 'vitest';
 import { readAddress } from '../../../src/services/region/readAddress.ts';
 
-it('has a host, or none, and may be of IPv6', () => {
+it('parses an address with a host, without one, or with an IPv6 host', () => {
   expect(readAddress('10.0.0.9:7400')).toEqual({ host: '10.0.0.9', port: 7_400 });
   expect(readAddress('7401')).toEqual({ host: '127.0.0.1', port: 7_401 });
   expect(readAddress('[::1]:7400')).toEqual({ host: '::1', port: 7_400 });
 });
 
-it.each(['host', 'host:0', 'host:65536', ''])('is not %j', (typed) => {
+it.each(['host', 'host:0', 'host:65536', ''])('rejects %j', (typed) => {
   expect(readAddress(typed)).toBeUndefined();
 });

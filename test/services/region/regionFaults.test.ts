@@ -1,4 +1,4 @@
-/** Configs that have the right form, and can be no region. */
+/** Tests configs that match the schema but do not describe a workable region. */
 import { expect, it } from 'vitest';
 import { regionFaults } from '../../../src/services/region/regionFaults.ts';
 import { threeNodes } from './threeNodes.ts';
@@ -6,18 +6,18 @@ import { threeNodes } from './threeNodes.ts';
 const region = threeNodes({ leaseMs: 500, driftMs: 10 });
 const [group] = region.groups;
 
-it('finds no fault with three members', () => {
+it('accepts a group of three members', () => {
   expect(regionFaults(region)).toEqual([]);
 });
 
-it('refuses a group of one member, which would never have a leader', () => {
+it('rejects a group of one member, which would never have a leader', () => {
   const alone = { ...group!, members: group!.members.slice(0, 1) };
   expect(regionFaults({ ...region, groups: [alone] })).toEqual([
     'group 1 has one member and cannot elect a leader: give it three',
   ]);
 });
 
-it('refuses an instance of the metadata service that is called as a node is', () => {
+it('rejects a metadata instance that has the same name as a node', () => {
   const at = (port: number) => ({ host: '127.0.0.1', port });
   const { id } = region.nodes[0]!;
   const metadata = [{ id, address: at(9_001), http: at(9_002) }];
@@ -27,7 +27,7 @@ it('refuses an instance of the metadata service that is called as a node is', ()
   expect(regionFaults({ ...region, metadata: [{ ...metadata[0]!, id: 'm1' }] })).toEqual([]);
 });
 
-it('refuses to wait for a canary in a zone that there is not', () => {
+it('rejects a canary in a zone that does not exist', () => {
   expect(regionFaults({ ...region, canaries: [region.nodes[0]!.zone, 'mars'] })).toEqual([
     '`canaries` names mars, but no node is in that zone',
   ]);

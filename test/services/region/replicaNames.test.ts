@@ -1,8 +1,8 @@
-/** Replicas are found on their nodes by name, however the config names them. */
+/** Tests the lookup of a replica's node by the replica's name, whatever names the config uses. */
 import { expect, it } from 'vitest';
 import { nodeOf, nodesOf } from '../../../src/services/region/replicaNames.ts';
 
-it('finds the node of each name as the config of its group tells it', () => {
+it('resolves each name to the node that its group’s config specifies', () => {
   const member = (replica: string, node: string) => ({ replica, node, role: 'storage' }) as const;
   const groups = [
     { number: 1, members: [member('n1-1', 'n1'), member('n2-1', 'n2'), member('a', 'n3')] },

@@ -1,4 +1,7 @@
-/** What nodes have to agree on before they work together, and what a config has to be for its data. */
+/**
+ * Tests which settings nodes must agree on before they cooperate, and which configs are compatible
+ * with a node's data.
+ */
 import { fc, it } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
 import { earlierMisfit, misfit } from '../../../src/services/region/dataFit.ts';
@@ -27,21 +30,21 @@ describe('two nodes', () => {
   it.each<[string, Partial<RegionConfig>, string]>([
     ['the region', { region: 'shop' }, 'region is local on n1 and shop on n2'],
     ['the number of groups', { groups: [first!] }, 'number of groups is 2 on n1 and 1 on n2'],
-    ['the members that a group began with', { groups: [first!, other] }, 'group membership is '],
+    ['the initial membership of a group', { groups: [first!, other] }, 'group membership is '],
     ['inMemory', { inMemory: false }, 'inMemory is true on n1 and false on n2'],
-  ])('refuse each other where %s differs, and say what to do', (_, changed, text) => {
+  ])('reject each other if %s differs, and explain the remedy', (_, changed, text) => {
     const why = disagreement(own, termsOf({ ...region, ...changed }, 'n2', 'abc'));
     expect(why).toContain(text);
     expect(why).toMatch(/\. Give n1 and n2 the region's original region\.json, and /);
   });
 
-  it('refuse each other where their data are of two regions of one name', () => {
+  it('reject each other if their data is from two different regions with the same name', () => {
     const why = disagreement(own, termsOf(region, 'n2', 'def'));
     expect(why).toContain("the region's history ID is abc on n1 and def on n2. ");
     expect(disagreement(own, termsOf(region, 'n2', ''))).toBeUndefined();
   });
 
-  it('are healed by no control plane of another config', () => {
+  it('are not healed by a control plane with a different config', () => {
     const terms = termsOf(region, 'n2', 'abc');
     expect(misjudged(region, terms)).toBeUndefined();
     const nodes = region.nodes.map((node) => ({ ...node, role: 'log' as const }));
@@ -50,7 +53,7 @@ describe('two nodes', () => {
     expect(fewer).toContain('groups is 1 on the control plane and 2 on n2. Give ');
   });
 
-  it('work together where times, addresses or the order of groups differ', () => {
+  it('cooperate if only lease times, addresses or the order of groups differ', () => {
     const { nodes } = threeNodes(times);
     const moved = nodes.map((node) => ({ ...node, address: { host: 'elsewhere', port: 1 } }));
     const groups = [...region.groups].reverse();
@@ -61,9 +64,10 @@ describe('two nodes', () => {
   const ms = fc.integer({ min: 0, max: 10_000 });
   const terms = fc.record({ leaseMs: fc.integer({ min: 100, max: 10_000 }), driftMs: ms });
   it.prop([terms, terms, ms, ms])(
-    'never differ on a lease so that its leader outlasts who granted it',
+    'never let a leader rely on a lease for longer than its grantor honours it',
     (leader, grantor, underwayMs, fraction) => {
-      // The grantor counts from when the question came, on a clock as fast as the drift allows.
+      // The grantor counts from the arrival of the request, on a clock that runs as fast as the
+      // drift allows.
       const fasterMs = (leader.driftMs * fraction) / 10_000;
       const grantEndsMs = underwayMs + grantor.leaseMs + grantor.driftMs - fasterMs;
       const counted = countedMs(leader, grantor);
@@ -84,11 +88,11 @@ describe('the data of a node', () => {
 
   it.each<[string, Partial<RegionConfig>, string]>([
     [
-      'a group more',
+      'an extra group',
       { groups: threeNodes(times, 3).groups },
       'groups is 3 in region.json but 2 in its data',
     ],
-    ['a group less', { groups: [first!] }, 'groups is 1 in region.json but 2 in its data'],
+    ['a missing group', { groups: [first!] }, 'groups is 1 in region.json but 2 in its data'],
     [
       'other members',
       { groups: [first!, other] },
@@ -99,26 +103,26 @@ describe('the data of a node', () => {
       { region: 'shop' },
       "belongs to the region 'local', but region.json names 'shop'",
     ],
-  ])('refuse a config with %s', (_, changed, text) => {
+  ])('rejects a config with %s', (_, changed, text) => {
     const why = misfit(own, { ...region, ...changed }, 'n1');
     expect(why).toContain(text);
     expect(why).toContain("Restore the region's original region.json");
   });
 
-  it('refuse another node, and take what may change', () => {
+  it('rejects another node, but accepts settings that may change', () => {
     expect(misfit(own, region, 'n2')).toMatch(/^the data in its folder belongs to n1\. Start n1 /);
     const changed = { ...region, leaseMs: 500, groups: [...region.groups].reverse() };
     expect(misfit(own, changed, 'n1')).toBeUndefined();
   });
 
-  /** Of the time before there were identities. */
+  /** Builds a log from before identity files existed. */
   const log = (replicas: Record<number, string>): EarlierLog => ({
     mode: 'up',
     groups: Object.keys(replicas).map(Number),
     replicaOf: (group) => replicas[group],
   });
 
-  it('refuse the same where they have no identity yet, as far as their log tells', () => {
+  it('rejects the same mismatches without an identity file, as far as the log reveals them', () => {
     expect(earlierMisfit(log({ 1: 'n1-1', 2: 'n1-1' }), region, 'n1')).toBeUndefined();
     expect(earlierMisfit(log({ 1: 'n1-1', 3: 'n1-1' }), region, 'n1')).toContain(
       'contains group 3',
@@ -129,7 +133,7 @@ describe('the data of a node', () => {
     expect(earlierMisfit(log({ 1: 'n2-1' }), region, 'n1')).toContain(
       'belongs to n2: n2-1 of group 1',
     );
-    // One that lost its disk, and was given one replica anew so far.
+    // This node lost its disk, and only one of its replicas has been rebuilt so far.
     expect(earlierMisfit(log({ 1: 'n1-0a1b2c3d4e5f' }), region, 'n1')).toBeUndefined();
     expect(earlierMisfit(log({}), region, 'n1')).toBeUndefined();
   });

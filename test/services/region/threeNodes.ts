@@ -1,4 +1,7 @@
-/** The config of a region of three storage nodes, a zone each; every group has a replica on all. */
+/**
+ * Builds the config of a region with three storage nodes, each in its own zone. Every group has a
+ * replica on every node.
+ */
 import type { RegionConfig } from '../../../src/services/region/regionConfig.ts';
 
 export const ids = ['n1', 'n2', 'n3'];
