@@ -1,23 +1,23 @@
 /**
- * Every state in which a crash may leave the log: the workload is stopped before each operation on
- * the disk, and of what is not synced each change of names and each sector may or may not be there.
- * Where the choices are too many to try all, they are drawn; a fault names the workload, the
- * operation and the choices. What must hold in each: see `judge`.
+ * Enumerates the disk states in which a crash can leave the log. The workload is stopped before
+ * each disk operation, and each unsynced sector or directory change either survives or is lost. If
+ * there are too many combinations, they are sampled. A failure message gives the workload, the
+ * operation and the combination. `checkRecovery` checks the invariants in each state.
  */
 import fc from 'fast-check';
 import { LogFile } from '../../../src/storage/log/logFile.ts';
 import { SimulatedDisk } from '../../simulation/disk.ts';
-import { groups, options, Recovered, run } from './logModel.ts';
+import { groups, options, Recovered, runWorkload } from './logModel.ts';
 import type { Outcome, Workload } from './logModel.ts';
 
 const exhaustiveBits = 8;
-/** Where the fates are more than 2 to that. */
+/** The number of samples taken when there are more than 2 ** `exhaustiveBits` combinations. */
 const drawn = 60;
 
 const bitsOf = (mask: number, bits: number): boolean[] =>
   Array.from({ length: bits }, (_, bit) => ((mask >> bit) & 1) === 1);
 
-/** All fates of what is not durable where they are few, else some. */
+/** Returns patterns that say which unsynced changes survive: all of them if few, else a sample. */
 function fatesOf(bits: number): boolean[][] {
   if (bits <= exhaustiveBits) {
     return Array.from({ length: 2 ** bits }, (_, mask) => bitsOf(mask, bits));
@@ -27,18 +27,19 @@ function fatesOf(bits: number): boolean[][] {
 
 export interface Judged {
   readonly isQuarantined: boolean;
-  /** What is wrong with the state; undefined: nothing. */
+  /** Describes the violated invariant, if any. */
   readonly fault?: string;
 }
 
 /**
- * No entry that is handed on differs from what was written; a group that is up has every entry
- * that was acknowledged, and none that was not asked for; a crash is never called corruption, not
- * even when the log is opened again and again.
+ * Opens the log twice and checks these invariants:
+ * - Every recovered entry equals the one that was written.
+ * - A group that is up has every acknowledged entry, and none that was never submitted.
+ * - A crash is never classified as corruption, and reopening does not change any group's mode.
  */
-export async function judge(
+export async function checkRecovery(
   disk: SimulatedDisk,
-  { acknowledged, asked }: Pick<Outcome, 'acknowledged' | 'asked'>,
+  { acknowledged, submitted }: Pick<Outcome, 'acknowledged' | 'submitted'>,
 ): Promise<Judged> {
   let isQuarantined = false;
   const modes: string[] = [];
@@ -55,9 +56,9 @@ export async function judge(
     for (const group of groups) {
       if (log.modeOf(group) !== 'up') continue;
       const upTo = recovered.of(group);
-      const [least = 0, most = 0] = [acknowledged.get(group), asked.get(group)];
+      const [least = 0, most = 0] = [acknowledged.get(group), submitted.get(group)];
       if (upTo === undefined || upTo < least || upTo > most) {
-        return fault(`group ${group} holds ${upTo} of ${least} acknowledged and ${most} asked for`);
+        return fault(`group ${group} holds ${upTo} of ${least} acknowledged and ${most} submitted`);
       }
     }
     modes.push(groups.map((group) => log.modeOf(group)).join(' '));
@@ -73,7 +74,7 @@ export interface Enumerated {
   readonly faults: readonly string[];
 }
 
-/** Goes through at least so many states, or until one is wrong. */
+/** Checks at least `statesMin` crash states, stopping at the first fault. */
 export async function enumerateStates(
   statesMin: number,
   o: { readonly make?: () => SimulatedDisk; readonly workloads: fc.Arbitrary<Workload> },
@@ -82,13 +83,13 @@ export async function enumerateStates(
   const seen = { up: 0, quarantined: 0 };
   while (seen.up + seen.quarantined < statesMin) {
     const [workload = []] = fc.sample(o.workloads, 1);
-    const { operations } = await run(make(), workload, -1);
+    const { operations } = await runWorkload(make(), workload, -1);
     for (let stop = 0; stop <= operations; stop += 1) {
-      const outcome = await run(make(), workload, stop);
+      const outcome = await runWorkload(make(), workload, stop);
       for (const fate of fatesOf(outcome.disk.uncertain)) {
         let at = 0;
         const disk = outcome.disk.crashed(() => fate[at++] === true);
-        const { isQuarantined, fault } = await judge(disk, outcome);
+        const { isQuarantined, fault } = await checkRecovery(disk, outcome);
         seen[isQuarantined ? 'quarantined' : 'up'] += 1;
         if (fault === undefined) continue;
         const where = `${JSON.stringify(workload)} stopped before operation ${stop}, fates ${fate.map(Number).join('')}`;

@@ -5,7 +5,7 @@ import { LogFile } from '../../../src/storage/log/logFile.ts';
 import { checksum } from '../../../src/storage/log/record.ts';
 import { memoryDisk } from '../../../src/world/memoryDisk.ts';
 
-it('writes everything that is appended while it gathers as one batch', async () => {
+it('writes all entries appended during the gather callback as one batch', async () => {
   const gathering: (() => void)[] = [];
   const log = await LogFile.open(memoryDisk(), {
     segmentBytesMax: 1 << 20,

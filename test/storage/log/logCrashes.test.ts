@@ -1,19 +1,19 @@
 /**
- * Crashes of the whole machine, and of the process, at every operation on the disk; and the proof
- * that the enumeration sees what it should: disks that lie about what is durable are caught.
+ * Crashes the machine or the process at every disk operation. As a negative control, the
+ * enumeration must also catch disks that skip fsyncs.
  */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { LogFile } from '../../../src/storage/log/logFile.ts';
 import { SimulatedDisk } from '../../simulation/disk.ts';
-import { enumerateStates, judge } from './crashStates.ts';
-import { fixedWorkload, groups, options, Recovered, run, workloads } from './logModel.ts';
+import { enumerateStates, checkRecovery } from './crashStates.ts';
+import { fixedWorkload, groups, options, Recovered, runWorkload, workloads } from './logModel.ts';
 
 const isLong = process.env['BISIM_LONG'] === '1';
 const statesMin = isLong ? 1_000_000 : 10_000;
 const timeout = isLong ? 14_400_000 : 120_000;
 
-/** A disk that skips some operations it is asked for, and says that they are done. */
+/** A disk that skips some fsyncs but reports success. */
 class LyingDisk extends SimulatedDisk {
   readonly #skips: (operation: string) => boolean;
 
@@ -32,9 +32,9 @@ class LyingDisk extends SimulatedDisk {
   }
 }
 
-describe('a crash of the whole machine', () => {
+describe('a machine crash', () => {
   it(
-    'leaves every acknowledged entry, or groups that are known to be torn',
+    'preserves every acknowledged entry of a group, unless the group is quarantined as torn',
     { timeout },
     async () => {
       const { up, quarantined, faults } = await enumerateStates(statesMin, { workloads });
@@ -43,19 +43,19 @@ describe('a crash of the whole machine', () => {
     },
   );
 
-  it('while a log is being opened after a crash leaves it as sound as the first one did', async () => {
+  it('during recovery from an earlier crash preserves the same invariants', async () => {
     let states = 0;
-    const { operations } = await run(new SimulatedDisk(), fixedWorkload, -1);
+    const { operations } = await runWorkload(new SimulatedDisk(), fixedWorkload, -1);
     for (let stop = 0; stop <= operations; stop += 5) {
-      const outcome = await run(new SimulatedDisk(), fixedWorkload, stop);
+      const outcome = await runWorkload(new SimulatedDisk(), fixedWorkload, stop);
       const fate = fc.sample(fc.boolean(), outcome.disk.uncertain);
       for (let second = 0; ; second += 1) {
         let at = 0;
         const disk = outcome.disk.crashed(() => fate[at++] === true);
-        const opening = await run(disk, ['reopen'], second);
+        const opening = await runWorkload(disk, ['reopen'], second);
         if (opening.operations < second) break;
         const again = disk.crashed(() => (states += 1) % 3 === 0);
-        expect((await judge(again, outcome)).fault).toBeUndefined();
+        expect((await checkRecovery(again, outcome)).fault).toBeUndefined();
       }
     }
     expect(states).toBeGreaterThan(10);
@@ -65,7 +65,7 @@ describe('a crash of the whole machine', () => {
     ['an fsync of the segments', (what: string) => /^sync \d+\.wal$/.test(what)],
     ['an fsync of files before they are renamed', (what: string) => /^sync .*\.new$/.test(what)],
     ['an fsync of the folder', (what: string) => what === 'syncFolder'],
-  ])('is found to lose entries where %s is left out', async (_, skips) => {
+  ])('is found to lose entries if %s is skipped', async (_, skips) => {
     const o = { make: () => new LyingDisk(skips), workloads: fc.constant(fixedWorkload) };
     const found = enumerateStates(5_000, o).then(
       ({ faults }) => faults,
@@ -76,11 +76,11 @@ describe('a crash of the whole machine', () => {
 });
 
 describe('a killed process', () => {
-  it('leaves what its successor reads back, and a crash after that takes none of it', async () => {
-    const { operations } = await run(new SimulatedDisk(), fixedWorkload, -1);
+  it('leaves entries that the next process recovers, and that survive a later machine crash', async () => {
+    const { operations } = await runWorkload(new SimulatedDisk(), fixedWorkload, -1);
     let read = 0;
     for (let stop = 0; stop <= operations; stop += 1) {
-      const outcome = await run(new SimulatedDisk(), fixedWorkload, stop);
+      const outcome = await runWorkload(new SimulatedDisk(), fixedWorkload, stop);
       const disk = outcome.disk.killed();
       const recovered = new Recovered();
       const log = await LogFile.open(disk, { ...options, onRecord: recovered.onRecord });
@@ -88,7 +88,7 @@ describe('a killed process', () => {
       await log.close();
       const acknowledged = new Map(groups.map((group) => [group, recovered.of(group) ?? -1]));
       const after = disk.crashed(() => false);
-      expect(await judge(after, { ...outcome, acknowledged })).toEqual({ isQuarantined: false });
+      expect(await checkRecovery(after, { ...outcome, acknowledged })).toEqual({ isQuarantined: false });
       read += Math.max(...acknowledged.values());
     }
     expect(read).toBeGreaterThan(0);

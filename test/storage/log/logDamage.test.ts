@@ -1,7 +1,11 @@
 /**
- * Damage at rest: any bit, any byte, a lost file, a forged record. What must hold: it is seen, no
- * wrong entry is handed on, the groups it does not concern go on whole, and the others are healed by
- * what their peers hold.
+ * Tests damage to the log's files at rest: flipped bits, changed bytes, lost files and forged
+ * records.
+ *
+ * Invariants:
+ * - The damage is detected, and recovery delivers no corrupted entry.
+ * - Unaffected groups continue with all their entries.
+ * - Affected groups can be repaired from their peers' copies.
  */
 import { describe, expect, it } from 'vitest';
 import type { LogEntry } from '../../../src/storage/log/log.ts';
@@ -9,18 +13,18 @@ import { LogFile } from '../../../src/storage/log/logFile.ts';
 import { checksum, headerBytes, writeRecord } from '../../../src/storage/log/record.ts';
 import { segmentHeaderBytes, segmentName } from '../../../src/storage/log/segment.ts';
 import { sectorBytes, SimulatedDisk } from '../../simulation/disk.ts';
-import { entryOf, fixedWorkload, groups, imageKind, options, Recovered, run } from './logModel.ts';
+import { entryOf, fixedWorkload, groups, imageKind, options, Recovered, runWorkload } from './logModel.ts';
 
 const isLong = process.env['BISIM_LONG'] === '1';
 const timeout = isLong ? 14_400_000 : 120_000;
 
-/** Leaves more segments than two. */
+/** `longWorkload` repeats these batches so that it fills more than two segments. */
 const batches = fixedWorkload.filter((action) => typeof action !== 'string');
 const longWorkload = [...batches, ...batches, ...batches];
 
-/** A closed log, and a copy of it with some bytes changed. */
-async function written(): Promise<{ disk: SimulatedDisk; asked: ReadonlyMap<number, number> }> {
-  return run(new SimulatedDisk(), fixedWorkload, -1);
+/** Runs the fixed workload, and returns the closed log's disk and each group's last slot. */
+async function written(): Promise<{ disk: SimulatedDisk; submitted: ReadonlyMap<number, number> }> {
+  return runWorkload(new SimulatedDisk(), fixedWorkload, -1);
 }
 
 function changed(
@@ -47,12 +51,15 @@ async function opened(disk: SimulatedDisk): Promise<Opened> {
   return { log, recovered };
 }
 
-/** Nothing wrong was handed on, the damage was seen, and groups that are up are whole. */
-async function isSeen(disk: SimulatedDisk, asked: ReadonlyMap<number, number>): Promise<string> {
+/**
+ * Returns 'seen' if the damage was detected, no corrupted entry was delivered and every group that
+ * is up has all its entries. Otherwise describes what went wrong.
+ */
+async function isSeen(disk: SimulatedDisk, submitted: ReadonlyMap<number, number>): Promise<string> {
   const { log, recovered } = await opened(disk);
   const seen = log.mode === 'quarantined' || log.mended.length > 0;
   const whole = groups.every(
-    (group) => log.modeOf(group) !== 'up' || recovered.of(group) === asked.get(group),
+    (group) => log.modeOf(group) !== 'up' || recovered.of(group) === submitted.get(group),
   );
   await log.close();
   if (recovered.wrong > 0) return 'wrong entries';
@@ -64,8 +71,8 @@ const segmentsOf = (disk: SimulatedDisk): string[] =>
   [...disk.files.keys()].filter((name) => name.endsWith('.wal')).sort();
 
 describe('damage at rest', () => {
-  it('of any bit of any file is seen, and hands on nothing wrong', { timeout }, async () => {
-    const { disk, asked } = await written();
+  it('to any bit of any file is detected, and no corrupted entry is delivered', { timeout }, async () => {
+    const { disk, submitted } = await written();
     const outcomes = new Map<string, number>();
     const step = isLong ? 1 : 13;
     for (const [name, { durable }] of disk.files) {
@@ -73,7 +80,7 @@ describe('damage at rest', () => {
         const flipped = changed(disk, name, (bytes) => {
           bytes[bit >> 3] = (bytes[bit >> 3] ?? 0) ^ (1 << (bit & 7));
         });
-        const outcome = await isSeen(flipped, asked);
+        const outcome = await isSeen(flipped, submitted);
         outcomes.set(outcome, (outcomes.get(outcome) ?? 0) + 1);
       }
     }
@@ -81,8 +88,8 @@ describe('damage at rest', () => {
     expect(outcomes.get('seen')).toBeGreaterThan(1_000);
   });
 
-  it('that leaves any other value in any byte of any file is seen', { timeout }, async () => {
-    const { disk, asked } = await written();
+  it('that changes any byte of any file to any other value is detected', { timeout }, async () => {
+    const { disk, submitted } = await written();
     let values = 0;
     for (const [name, { durable }] of disk.files) {
       for (let at = 0; at < durable.length; at += isLong ? 1 : 293) {
@@ -90,7 +97,7 @@ describe('damage at rest', () => {
           const other = changed(disk, name, (bytes) => {
             bytes[at] = (bytes[at] ?? 0) ^ by;
           });
-          expect(await isSeen(other, asked)).toBe('seen');
+          expect(await isSeen(other, submitted)).toBe('seen');
           values += 1;
         }
       }
@@ -98,28 +105,28 @@ describe('damage at rest', () => {
     expect(values).toBeGreaterThan(100);
   });
 
-  it('of a file that is lost, cut or swapped with another is seen', async () => {
-    const { disk, asked } = await run(new SimulatedDisk(), longWorkload, -1);
+  it('that deletes, empties or overwrites a segment with another is detected', async () => {
+    const { disk, submitted } = await runWorkload(new SimulatedDisk(), longWorkload, -1);
     const names = segmentsOf(disk);
     expect(names.length).toBeGreaterThan(3);
     for (const name of names) {
       const lost = disk.crashed(() => true);
       await lost.remove(name);
-      expect(await isSeen(lost, asked)).toBe('seen');
+      expect(await isSeen(lost, submitted)).toBe('seen');
       const empty = disk.crashed(() => true);
       const content = empty.files.get(name);
       if (content !== undefined) content.cached = Buffer.alloc(0);
-      expect(await isSeen(empty, asked)).toBe('seen');
+      expect(await isSeen(empty, submitted)).toBe('seen');
       const other = names.find((one) => one !== name) ?? '';
       const swapped = disk.crashed(() => true);
       const [from, to] = [swapped.files.get(other), swapped.files.get(name)];
       if (from !== undefined && to !== undefined) to.cached = Buffer.from(from.cached);
-      expect(await isSeen(swapped, asked)).toBe('seen');
+      expect(await isSeen(swapped, submitted)).toBe('seen');
     }
   });
 
-  it('of a sector that is lost, or holds what another should, is seen', async () => {
-    const { disk, asked } = await run(new SimulatedDisk(), longWorkload, -1);
+  it('that zeroes a sector or overwrites it with another is detected', async () => {
+    const { disk, submitted } = await runWorkload(new SimulatedDisk(), longWorkload, -1);
     const files = [...disk.files].map(([name, { durable }]) => ({ name, bytes: durable }));
     const sectors = files.flatMap(({ name, bytes }) =>
       Array.from({ length: Math.ceil(bytes.length / sectorBytes) }, (_, index) => {
@@ -135,13 +142,13 @@ describe('damage at rest', () => {
         if (put.equals(bytes)) continue;
         damages += 1;
         const copy = changed(disk, name, (content) => content.set(put, at));
-        expect(await isSeen(copy, asked)).toBe('seen');
+        expect(await isSeen(copy, submitted)).toBe('seen');
       }
     }
     expect(damages).toBeGreaterThan(100);
   });
 
-  it('of both copies of the manifest is refused, and nothing is touched', async () => {
+  it('to both copies of the manifest makes opening fail without touching any file', async () => {
     const { disk } = await written();
     for (const lose of [true, false]) {
       const copy = disk.crashed(() => true);
@@ -156,7 +163,10 @@ describe('damage at rest', () => {
   });
 });
 
-/** Three groups take turns, one record a batch; gives where each record begins in the segment. */
+/**
+ * Appends records to three groups in rotation, one per batch, and returns each record's offset in
+ * the segment.
+ */
 async function inTurns(count: number): Promise<{ disk: SimulatedDisk; offsets: number[] }> {
   const disk = new SimulatedDisk();
   const log = await LogFile.open(disk, options);
@@ -174,8 +184,8 @@ const flipAt = (disk: SimulatedDisk, offsets: readonly number[]): SimulatedDisk 
     for (const at of offsets) bytes[at] = (bytes[at] ?? 0) ^ 0x40;
   });
 
-describe('what a damaged log knows', () => {
-  it('is whose entry it was, from its own header, or from those that follow', async () => {
+describe('a damaged log', () => {
+  it('identifies the owner of a damaged entry from its own header or from later headers', async () => {
     const { disk, offsets } = await inTurns(9);
     const at = offsets[4] ?? 0;
     const whose = { position: 5, reason: 'corrupt', group: 1, kind: 1, slot: 2 };
@@ -184,7 +194,8 @@ describe('what a damaged log knows', () => {
       expect(log.damage).toEqual([whose]);
       expect(groups.map((group) => log.modeOf(group))).toEqual(['up', 'quarantined', 'up']);
     }
-    // Two headers in a row: of the first only the group is known, from its next record.
+    // With two consecutive headers damaged, only the group of the first record is known, from that
+    // group's next record.
     const { log } = await opened(flipAt(disk, [at + 20, (offsets[5] ?? 0) + 20]));
     expect(log.damage).toEqual([
       { position: 5, reason: 'corrupt', group: 1 },
@@ -193,7 +204,7 @@ describe('what a damaged log knows', () => {
     expect(log.modeOf(0)).toBe('up');
   });
 
-  it('is that a group without a later record may have lost one whose owner nobody tells', async () => {
+  it('quarantines every group that has no record after a lost record of unknown owner', async () => {
     const { disk, offsets } = await inTurns(9);
     const { log } = await opened(
       flipAt(
@@ -202,12 +213,12 @@ describe('what a damaged log knows', () => {
       ),
     );
     expect(log.damage.map(({ reason, group }) => [reason, group])).toEqual([['torn', undefined]]);
-    // Group 0's last record is the seventh: any of the groups may have written after it.
+    // Group 0's last intact record is the seventh, so any group may own the records after it.
     expect(groups.map((group) => log.modeOf(group))).toEqual(Array(3).fill('quarantined'));
     expect(log.modeOf(99)).toBe('quarantined');
   });
 
-  it('stays the same when it is opened again, and a torn entry is never called corrupt', async () => {
+  it('reports the same damage after reopening, and never reclassifies a torn entry as corrupt', async () => {
     const { disk, offsets } = await inTurns(9);
     const damaged = flipAt(disk, [(offsets[8] ?? 0) + 70]);
     for (let time = 0; time < 3; time += 1) {
@@ -218,7 +229,7 @@ describe('what a damaged log knows', () => {
     }
   });
 
-  it('does not include records that a body holds', async () => {
+  it('does not mistake a record embedded in a body for a real one', async () => {
     const disk = new SimulatedDisk();
     const log = await LogFile.open(disk, options);
     const forged = Buffer.alloc(200);
@@ -233,7 +244,8 @@ describe('what a damaged log knows', () => {
     await log.append(entry);
     await log.append(entryOf(1, 1, 16));
     await log.close();
-    // The header that leads over the body is damaged: the search for the next one goes through it.
+    // Damage the header that gives the body's length, so that the search for the next header scans
+    // the body.
     const { log: again, recovered } = await opened(flipAt(disk, [segmentHeaderBytes + 20]));
     expect(again.damage).toMatchObject([{ position: 1, group: 0, slot: 1 }]);
     expect(recovered.upTo.get(0)).toBeUndefined();
@@ -241,7 +253,7 @@ describe('what a damaged log knows', () => {
 });
 
 describe('a quarantined group', () => {
-  it('takes nothing, while the others go on', async () => {
+  it('rejects appends while the other groups continue', async () => {
     const { disk, offsets } = await inTurns(9);
     const { log, recovered } = await opened(flipAt(disk, [(offsets[4] ?? 0) + 70]));
     expect([...recovered.upTo]).toEqual([
@@ -253,7 +265,7 @@ describe('a quarantined group', () => {
     expect(await log.append(entryOf(0, 4, 16))).toBe(10);
   });
 
-  it('is up again once a peer’s copy fills the place, in its place, and only the right one', async () => {
+  it('is up again once the damaged position is repaired with a valid copy of its entry', async () => {
     const { disk, offsets } = await inTurns(9);
     const damaged = flipAt(disk, [(offsets[4] ?? 0) + 70]);
     const { log } = await opened(damaged);
@@ -268,14 +280,14 @@ describe('a quarantined group', () => {
     const again = await opened(damaged);
     expect([again.log.mode, again.recovered.of(1), again.recovered.wrong]).toEqual(['up', 4, 0]);
     await again.log.close();
-    // The repair is an entry like others: damaged itself, the group is in quarantine again.
+    // The repair is itself a log record. If it is damaged, the group is quarantined again.
     const name = segmentName(again.log.segments.at(-1)!);
     const repairAt = (offsets[0] ?? 0) + headerBytes + 40;
     const twice = changed(damaged, name, (bytes) => (bytes[repairAt] = 99));
     expect((await opened(twice)).log.modeOf(1)).toBe('quarantined');
   });
 
-  it('is up again once it begins anew with an image, and so is one that was only suspected', async () => {
+  it('is up again once it restarts from an image, even if it was only a possible owner of the damage', async () => {
     const { disk, offsets } = await inTurns(9);
     const damaged = flipAt(disk, [(offsets[3] ?? 0) + 70, (offsets[8] ?? 0) + 20]);
     const { log } = await opened(damaged);
@@ -289,7 +301,7 @@ describe('a quarantined group', () => {
     expect([again.recovered.of(0), again.recovered.of(2), again.recovered.wrong]).toEqual([
       6, 5, 0,
     ]);
-    // A new group can begin too, though nobody knows whose the lost record was.
+    // A new group can also start from an image, although the lost record's owner is unknown.
     await expect(again.log.append(entryOf(7, 1, 16))).rejects.toThrow(/damaged/);
     await again.log.begin(entryOf(7, 0, 16, imageKind));
     await again.log.append(entryOf(7, 1, 16));

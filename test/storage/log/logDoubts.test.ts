@@ -1,4 +1,7 @@
-/** A group whose last entries were torn goes on from what stands before them, and is not trusted. */
+/**
+ * Tests groups that are in doubt. A group whose last entries were torn resumes from the entries
+ * before them, but stays quarantined until the service trusts it again.
+ */
 import { describe, expect, it } from 'vitest';
 import { LogFile } from '../../../src/storage/log/logFile.ts';
 import { checksum, recordBytes } from '../../../src/storage/log/record.ts';
@@ -12,7 +15,7 @@ function entry(text: string) {
   return { group, kind: 0, slot: 1, body, sum: checksum(body) };
 }
 
-/** With what it held of the group. */
+/** Opens the log, and also returns the concatenated bodies of the recovered entries. */
 async function opened(
   disk: SimulatedDisk,
   segmentBytesMax = 1 << 20,
@@ -24,14 +27,19 @@ async function opened(
   return { log, held };
 }
 
-/** The record at this place, counted from 0 and all of them short, was not synced. */
+/**
+ * Zeroes a record as if it had not been synced. The index is 0-based, and all bodies are one byte.
+ */
 function lose(disk: SimulatedDisk, place: number): void {
   const at = segmentHeaderBytes + place * recordBytes(1);
   const content = disk.files.get(segmentName(1))!;
   content.cached.fill(0, at, at + recordBytes(1));
 }
 
-/** Of the last batch, `b` and `c`, one is lost: which group the last record was of nobody tells. */
+/**
+ * Returns a disk that has lost one entry of the last batch, `b` or `c`. If `c` is lost, no later
+ * header identifies its group.
+ */
 async function torn(lost: 'b' | 'c'): Promise<SimulatedDisk> {
   const disk = new SimulatedDisk();
   const { log } = await opened(disk);
@@ -46,7 +54,7 @@ describe('a group in doubt', () => {
   it.each([
     ['b', 'a'],
     ['c', 'ab'],
-  ] as const)('that has lost %s is so after each start until it is trusted', async (lost, left) => {
+  ] as const)('after losing %s stays quarantined across restarts until it is trusted', async (lost, left) => {
     const disk = await torn(lost);
     const first = await opened(disk);
     expect([first.held, first.log.modeOf(group), first.log.isTorn(group)]).toEqual([
@@ -73,7 +81,7 @@ describe('a group in doubt', () => {
     await trusted.log.close();
   });
 
-  it('keeps the log until it is trusted, also where nothing tells whose the lost record was', async () => {
+  it('blocks truncation until it is trusted, even if the owner of the lost record is unknown', async () => {
     const disk = await torn('c');
     const { log } = await opened(disk, 200);
     expect(log.damage).toEqual([{ position: 3, reason: 'torn' }]);
@@ -89,7 +97,7 @@ describe('a group in doubt', () => {
     expect((await opened(disk)).log.mode).toBe('up');
   });
 
-  it('is in quarantine also where the disk is full: it may still grant leases there', async () => {
+  it('stays quarantined on a full disk, because a read-only replica could still grant leases', async () => {
     const disk = await torn('b');
     let writes = 0;
     disk.hook = (operation) => {
@@ -103,7 +111,7 @@ describe('a group in doubt', () => {
     ]);
   });
 
-  it('is none where a later record says that what is lost was durable', async () => {
+  it('does not arise if a later record proves that the lost record was durable', async () => {
     const disk = await torn('b');
     lose(disk, 0);
     const { log } = await opened(disk);
@@ -112,9 +120,9 @@ describe('a group in doubt', () => {
   });
 });
 
-describe('durable records of which nothing tells the owner', () => {
+describe('lost durable records of unknown owner', () => {
   it.each(['records', 'file'])(
-    'leave the log once their group began anew: lost %s',
+    'are truncated once their group restarts from an image (lost %s)',
     async (lost) => {
       const disk = new SimulatedDisk();
       const first = await opened(disk, 400);

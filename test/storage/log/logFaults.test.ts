@@ -1,4 +1,7 @@
-/** What a log does when its disk does not: short writes, a full disk, failed fsyncs, two owners. */
+/**
+ * Tests how the log handles disk faults: short writes, a full disk, failed fsyncs, and two
+ * processes opening one folder.
+ */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -14,7 +17,7 @@ import { entryOf, options, Recovered } from './logModel.ts';
 const root = mkdtempSync(join(tmpdir(), 'triad-log-'));
 afterAll(() => rmSync(root, { recursive: true }));
 
-/** Fails operations of one kind from the nth on, with a code of the system's. */
+/** Makes the operations that match `kind` fail with a system error code, from the nth one on. */
 function failing(disk: SimulatedDisk, kind: RegExp, code: string, from = 1): { count: number } {
   const seen = { count: 0 };
   disk.hook = (operation) => {
@@ -33,8 +36,8 @@ async function recoveredOf(disk: SimulatedDisk): Promise<Recovered> {
   return recovered;
 }
 
-describe('a disk that takes part of a write', () => {
-  it('is given the rest', async () => {
+describe('a short write', () => {
+  it('is followed by writes of the remaining bytes', async () => {
     const disk = new SimulatedDisk();
     disk.taken = (length) => Math.max(1, Math.floor(length / 3));
     const log = await LogFile.open(disk, options);
@@ -44,7 +47,7 @@ describe('a disk that takes part of a write', () => {
     expect([recovered.of(0), recovered.wrong]).toEqual([9, 0]);
   });
 
-  it('and then nothing more of it stops the log', async () => {
+  it('that makes no progress stops the log', async () => {
     const disk = new SimulatedDisk();
     const log = await LogFile.open(disk, options);
     await log.append(entryOf(0, 1, 100));
@@ -59,7 +62,7 @@ describe('a full disk', () => {
     ['while an entry is written', /^write \d+\.wal$/, 2],
     ['while a segment is made', /^open .*\.new$/, 2],
     ['while a manifest is written', /^write manifest.*/, 5],
-  ])('%s makes the log read-only; what was durable is still there', async (_, kind, from) => {
+  ])('%s makes the log read-only and preserves durable entries', async (_, kind, from) => {
     const disk = new SimulatedDisk();
     const log = await LogFile.open(disk, options);
     const seen = failing(disk, kind, 'ENOSPC', from);
@@ -82,7 +85,7 @@ describe('a full disk', () => {
     expect(recovered.of(0)).toBeGreaterThanOrEqual(kept);
   });
 
-  it('with half an entry on it drops that half when it is opened again', async () => {
+  it('can leave half an entry, which is dropped when the log is reopened', async () => {
     const disk = new SimulatedDisk();
     const log = await LogFile.open(disk, options);
     await log.append(entryOf(0, 1, 100));
@@ -96,7 +99,7 @@ describe('a full disk', () => {
 });
 
 describe('an fsync that fails', () => {
-  it.each(['EIO', 'ENOSPC'])('with %s stops the log, and is never tried again', async (code) => {
+  it.each(['EIO', 'ENOSPC'])('with %s stops the log and is never retried', async (code) => {
     const disk = new SimulatedDisk();
     const log = await LogFile.open(disk, options);
     await log.append(entryOf(0, 1, 100));
@@ -110,20 +113,21 @@ describe('an fsync that fails', () => {
     expect(seen.count).toBe(1);
   });
 
-  // After an fsync that failed the pages are clean, and another fsync of them writes nothing.
-  it('leaves in the page cache what counts only once it was written again', async () => {
+  // After a failed fsync the pages are marked clean, so another fsync would not write them.
+  it('leaves entries in the page cache, which recovery rewrites before relying on them', async () => {
     const disk = new SimulatedDisk();
     const first = await LogFile.open(disk, options);
     await first.append(entryOf(0, 1, 100));
     disk.lies = true;
     await expect(first.append(entryOf(0, 2, 700))).rejects.toBeInstanceOf(LogStopped);
     disk.lies = false;
-    // The next process reads what was never written, and tells others that it has it.
+    // The next process reads an entry that never reached the disk, and may report it to peers as
+    // durable.
     expect((await recoveredOf(disk)).of(0)).toBe(2);
     expect((await recoveredOf(disk.crashed(() => false))).of(0)).toBe(2);
   });
 
-  it('anywhere while the log is used loses nothing that was acknowledged', async () => {
+  it('at any point loses no acknowledged entry', async () => {
     let isReached = true;
     for (let nth = 1; isReached; nth += 1) {
       const disk = new SimulatedDisk();
@@ -148,21 +152,21 @@ describe('an fsync that fails', () => {
 });
 
 describe('an entry that was damaged in memory', () => {
-  it('stops the log, and nothing of it is written', async () => {
+  it('stops the log and is not written', async () => {
     const disk = new SimulatedDisk();
     const log = await LogFile.open(disk, options);
     await log.append(entryOf(0, 1, 100));
     const size = disk.files.get(segmentName(1))?.cached.length;
     const entry = entryOf(0, 2, 100);
-    const kept = log.append(entry);
+    const appended = log.append(entry);
     entry.body[50] = 1;
-    await expect(kept).rejects.toThrow(/damaged in memory/);
+    await expect(appended).rejects.toThrow(/damaged in memory/);
     expect([log.mode, disk.files.get(segmentName(1))?.cached.length]).toEqual(['down', size]);
   });
 });
 
-describe('more entries than may wait', () => {
-  it('are refused, and those that wait are kept', async () => {
+describe('appends beyond the pending limit', () => {
+  it('are rejected, while the pending ones succeed', async () => {
     const log = await LogFile.open(new SimulatedDisk(), { ...options, pendingMax: 3 });
     const appended = [1, 2, 3, 4].map((slot) => log.append(entryOf(0, slot, 8)));
     await expect(appended[3]).rejects.toThrow(/3 entries are already pending/);
@@ -170,8 +174,8 @@ describe('more entries than may wait', () => {
   });
 });
 
-describe('a folder that another log has', () => {
-  it('is refused, by the real disk too, until it is closed', async () => {
+describe('the lock on a log folder', () => {
+  it('excludes a second log until the first is closed, on simulated and real disks', async () => {
     for (const disk of [new SimulatedDisk(), await realDisk(join(root, 'used'))]) {
       const log = await LogFile.open(disk, options);
       await expect(LogFile.open(disk, options)).rejects.toBeInstanceOf(LogInUse);
@@ -181,7 +185,7 @@ describe('a folder that another log has', () => {
     }
   });
 
-  it('is free again after an opening that failed', async () => {
+  it('is released when opening fails', async () => {
     const folder = join(root, 'unreadable');
     const disk = await realDisk(folder);
     for (const name of manifestNames) writeFileSync(join(folder, name), 'no manifest');

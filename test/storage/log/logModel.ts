@@ -1,6 +1,6 @@
 /**
- * What a log must give back: a model of groups whose entries are numbered, and the workload that
- * writes them. An image holds its group up to a number, and stands for all entries before it.
+ * A reference model for the log tests: groups with consecutively numbered entries, and workloads
+ * that write them. An image covers its group up to a slot, and replaces all earlier entries.
  */
 import fc from 'fast-check';
 import type { Kept, LogEntry } from '../../../src/storage/log/log.ts';
@@ -13,11 +13,11 @@ export const options = { segmentBytesMax: 2_000, pendingMax: 100 };
 export const entryKind = 1;
 export const imageKind = 2;
 
-/** Sizes of entries that are appended together, or something else that a log does. */
+/** One workload step: the sizes of entries to append as a batch, or another log operation. */
 export type Action = readonly number[] | 'reopen' | 'truncate' | 'crash';
 export type Workload = readonly Action[];
 
-/** The nth entry of a group; its bytes follow from group, number and size. */
+/** Builds a group's entry for a slot. The body is determined by group, slot and size. */
 export function entryOf(group: number, slot: number, size: number, kind = entryKind): LogEntry {
   const body = Buffer.alloc(size, (group * 83 + slot) % 251);
   body.writeUInt32LE(slot, 0);
@@ -25,11 +25,11 @@ export function entryOf(group: number, slot: number, size: number, kind = entryK
   return { group, kind, slot, body, sum: checksum(body) };
 }
 
-/** What was handed on by a log that was opened. */
+/** Collects and checks the entries that a log delivers while it is opened. */
 export class Recovered {
   wrong = 0;
   readonly upTo = new Map<number, number>();
-  /** Groups whose first entry, or an image, was there. */
+  /** The groups whose first entry, or an image, was recovered. */
   readonly #based = new Set<number>();
 
   readonly onRecord = ({ group, kind, slot = -1, body, sum }: LogEntry): void => {
@@ -44,7 +44,7 @@ export class Recovered {
     this.upTo.set(group, slot);
   };
 
-  /** The last number of a group; undefined where what came before it is missing. */
+  /** Returns a group's last recovered slot, or undefined if the start of its log is missing. */
   of(group: number): number | undefined {
     const upTo = this.upTo.get(group);
     if (upTo === undefined) return 0;
@@ -52,11 +52,11 @@ export class Recovered {
   }
 }
 
-/** What has been confirmed before the power went, and what was only asked for. */
+/** The state at the power loss, with each group's last acknowledged and last submitted slot. */
 export interface Outcome {
   readonly disk: SimulatedDisk;
   readonly acknowledged: ReadonlyMap<number, number>;
-  readonly asked: ReadonlyMap<number, number>;
+  readonly submitted: ReadonlyMap<number, number>;
   readonly operations: number;
 }
 
@@ -64,7 +64,7 @@ export const powerIsGone = 'power is gone';
 
 class Writer {
   readonly acknowledged = new Map(groups.map((group) => [group, 0]));
-  readonly asked = new Map(groups.map((group) => [group, 0]));
+  readonly submitted = new Map(groups.map((group) => [group, 0]));
   disk: SimulatedDisk;
   #log: LogFile | undefined;
   #turn = 0;
@@ -93,8 +93,8 @@ class Writer {
   }
 
   /**
-   * The power goes while entries are being written, and comes back; groups in quarantine begin
-   * again with what their peers hold, the others go on from what is there.
+   * Cuts the power during a batch of appends, then reopens the log. Quarantined groups restart from
+   * an image, as if supplied by their peers. The others continue from their recovered entries.
    */
   async #crash(): Promise<void> {
     const log = await this.open();
@@ -118,34 +118,36 @@ class Writer {
   async #goOn(log: LogFile, group: number, upTo: number | undefined): Promise<void> {
     if (log.modeOf(group) === 'up') {
       if (upTo === undefined) throw new Error(`group ${group} is up and lacks its beginning`);
-      this.asked.set(group, upTo);
+      this.submitted.set(group, upTo);
       if (upTo < (this.acknowledged.get(group) ?? 0))
         throw new Error(`group ${group} lost entries`);
     } else {
-      await log.begin(entryOf(group, this.asked.get(group) ?? 0, 16, imageKind));
+      await log.begin(entryOf(group, this.submitted.get(group) ?? 0, 16, imageKind));
     }
-    this.acknowledged.set(group, this.asked.get(group) ?? 0);
+    this.acknowledged.set(group, this.submitted.get(group) ?? 0);
   }
 
   async #append(log: LogFile, size: number): Promise<void> {
     const group = this.#turn % groups.length;
-    // Group 0 is the busy one.
+    // The rotation skips ahead at times, so that the groups' entries do not simply alternate.
     this.#turn += this.#turn % 4 === 1 ? 2 : 1;
-    const slot = (this.asked.get(group) ?? 0) + 1;
-    this.asked.set(group, slot);
+    const slot = (this.submitted.get(group) ?? 0) + 1;
+    this.submitted.set(group, slot);
     await log.append(entryOf(group, slot, size));
     this.acknowledged.set(group, slot);
   }
 
   #keptOf(group: number): Kept {
-    const slot = this.asked.get(group) ?? 0;
+    const slot = this.submitted.get(group) ?? 0;
     const image = entryOf(group, slot, 16, imageKind);
     return { archived: slot, snapshot: slot, needed: slot + 1, image };
   }
 }
 
-/** Runs the workload until operation number `stopBefore`; -1: to its end. */
-export async function run(
+/**
+ * Runs the workload and cuts the power before disk operation `stopBefore`, or never if it is -1.
+ */
+export async function runWorkload(
   disk: SimulatedDisk,
   workload: Workload,
   stopBefore: number,
@@ -162,9 +164,9 @@ export async function run(
   } catch (error) {
     if (!String(error).includes(powerIsGone)) throw error;
   }
-  const { acknowledged, asked } = writer;
+  const { acknowledged, submitted } = writer;
   writer.disk.hook = () => undefined;
-  return { disk: writer.disk, acknowledged, asked, operations };
+  return { disk: writer.disk, acknowledged, submitted, operations };
 }
 
 export const fixedWorkload: Workload = [

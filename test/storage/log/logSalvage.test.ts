@@ -11,7 +11,7 @@ const owner = { group: 1, kind: 1, slot: 2 };
 const open = (disk: SimulatedDisk): Promise<LogFile> =>
   LogFile.open(disk, { ...options, segmentBytesMax: 1 << 20, onRecord: () => undefined });
 
-/** What is salvaged of the second record after `damage` has changed its bytes. */
+/** Returns the body salvaged from the second record after `damage` has changed its bytes. */
 async function salvaged(damage: (record: Buffer) => unknown): Promise<string | undefined> {
   const disk = new SimulatedDisk();
   const written = await open(disk);

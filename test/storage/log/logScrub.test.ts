@@ -1,4 +1,7 @@
-/** An open log reads its files again: it finds whatever has changed, and accuses nothing else. */
+/**
+ * Tests scrubbing, in which an open log rereads its files. A scrub must find any changed byte and
+ * report no false positives.
+ */
 import { describe, expect, it } from 'vitest';
 import type { Kept } from '../../../src/storage/log/log.ts';
 import { LogFile } from '../../../src/storage/log/logFile.ts';
@@ -11,7 +14,10 @@ import { entryOf, imageKind, options, Recovered } from './logModel.ts';
 const small = { ...options, segmentBytesMax: 200 };
 const slots = 5;
 
-/** Of its three segments the second was begun before it was opened, and has grown since. */
+/**
+ * Returns a log of three segments. The second was started before the log was reopened, and has
+ * grown since.
+ */
 async function smallLog(disk: SimulatedDisk): Promise<LogFile> {
   const before = await LogFile.open(disk, small);
   for (const slot of [1, 2, 3]) await before.append(entryOf(0, slot, 11));
@@ -21,7 +27,7 @@ async function smallLog(disk: SimulatedDisk): Promise<LogFile> {
   return log;
 }
 
-/** Gives how often it paused. */
+/** Runs one scrub pass and returns how often it paused. */
 async function pass(log: LogFile): Promise<number> {
   let pauses = 0;
   for await (const _ of log.scrub.pass()) pauses += 1;
@@ -44,14 +50,14 @@ function failing(disk: SimulatedDisk, name: string, code: string): void {
   };
 }
 
-/** As a node does it. */
+/** Repairs the log as a node does: starts a new segment, then truncates the old ones. */
 async function mend(log: LogFile): Promise<void> {
   while (log.scrub.wantsNewSegment) await log.leaveSegment();
   await log.truncate(() => keptTo(slots));
 }
 
-describe('a pass over an open log', () => {
-  it('finds any byte of any file flipped, and the next start finds nothing', async () => {
+describe('a scrub of an open log', () => {
+  it('finds a flip in any byte of any file, and after repair the log reopens clean', async () => {
     const whole = new SimulatedDisk();
     await smallLog(whole);
     expect(whole.files.size).toBe(5);
@@ -68,7 +74,7 @@ describe('a pass over an open log', () => {
         const { onRecord } = recovered;
         const { mode, mended } = await LogFile.open(disk.copy(), { ...small, onRecord });
         const isWhole = mode === 'up' && mended.length === 0 && recovered.of(0) === slots;
-        if (!isWhole || log.scrub.rotten.length > 0) wrong.push(`${name} ${at} is not mended`);
+        if (!isWhole || log.scrub.rotten.length > 0) wrong.push(`${name} ${at} is not repaired`);
       }
     }
     expect(wrong).toEqual([]);
@@ -78,7 +84,7 @@ describe('a pass over an open log', () => {
     ['is gone', (disk, name) => disk.remove(name)],
     ['is cut short', async (disk, name) => (await disk.open(name, 'existing')).truncate(20)],
     ['the device cannot read', (disk, name) => failing(disk, name, 'EIO')],
-  ])('finds a file that %s, once', async (_, harm) => {
+  ])('reports a file that %s only once', async (_, harm) => {
     for (const name of [segmentName(1), 'manifest-b']) {
       const disk = new SimulatedDisk();
       const log = await smallLog(disk);
@@ -89,7 +95,7 @@ describe('a pass over an open log', () => {
     }
   });
 
-  it('reads a large segment in pieces, to its last byte', async () => {
+  it('reads a large segment in chunks, up to its last byte', async () => {
     const disk = new SimulatedDisk();
     const log = await LogFile.open(disk, options);
     await log.append(entryOf(0, 1, 2 * pieceBytes));
@@ -99,7 +105,7 @@ describe('a pass over an open log', () => {
     expect(log.scrub.rotten).toEqual([segmentName(1)]);
   });
 
-  it('leaves a damaged segment that has no record yet', async () => {
+  it('rolls over from a damaged segment that has no records yet', async () => {
     const disk = new SimulatedDisk();
     await (await smallLog(disk)).close();
     const name = segmentName(slots);
@@ -115,8 +121,8 @@ describe('a pass over an open log', () => {
   });
 });
 
-describe('no file is accused', () => {
-  it('while segments are written, begun and dropped', async () => {
+describe('a scrub reports no false positive', () => {
+  it('while segments are written, created and dropped', async () => {
     const random = new SeededRandom(1);
     const log = await LogFile.open(new SimulatedDisk(), small);
     let [passes, dropped, isOver] = [0, 0, false];
@@ -136,7 +142,7 @@ describe('no file is accused', () => {
     expect(log.scrub.found).toBe(0);
   });
 
-  it('of the damage that the start has found, but of more', async () => {
+  it('for damage found at startup, but does report new damage', async () => {
     const disk = new SimulatedDisk();
     await (await smallLog(disk)).close();
     for (const at of [20, 70]) flip(disk, segmentName(1), at);
@@ -150,7 +156,7 @@ describe('no file is accused', () => {
     expect(log.scrub.rotten).toEqual([segmentName(1)]);
   });
 
-  it('where the disk ran full between the two copies of the manifest', async () => {
+  it('if the disk filled up between writing the two copies of the manifest', async () => {
     const disk = new SimulatedDisk();
     const log = await smallLog(disk);
     await log.append(entryOf(0, slots + 1, 11));
@@ -160,7 +166,7 @@ describe('no file is accused', () => {
     expect(log.scrub.found).toBe(0);
   });
 
-  it('where the process may open no more files', async () => {
+  it('if the process has run out of file descriptors', async () => {
     const disk = new SimulatedDisk();
     const log = await smallLog(disk);
     failing(disk, segmentName(1), 'EMFILE');

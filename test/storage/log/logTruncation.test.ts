@@ -1,4 +1,4 @@
-/** What leaves the log, and what must be true before. */
+/** Tests which segments truncation may drop, and the conditions that must hold first. */
 import { describe, expect, it } from 'vitest';
 import type { Kept, LogEntry } from '../../../src/storage/log/log.ts';
 import { LogFile } from '../../../src/storage/log/logFile.ts';
@@ -6,7 +6,7 @@ import { segmentName } from '../../../src/storage/log/segment.ts';
 import { SimulatedDisk } from '../../simulation/disk.ts';
 import { entryOf, imageKind, options, Recovered } from './logModel.ts';
 
-/** Slots 1 to 9 of groups 0 and 1 in turn, in segments of about three records. */
+/** Appends slots 1 to 9 alternately to groups 0 and 1, in segments of about three records. */
 async function filled(disk = new SimulatedDisk()): Promise<LogFile> {
   const log = await LogFile.open(disk, options);
   for (let slot = 1; slot <= 9; slot += 1) {
@@ -25,7 +25,7 @@ const kept = (group: number, upTo: Partial<Kept> = {}): Kept => ({
 });
 
 describe('truncation', () => {
-  it('drops all segments but the last, and leaves an image of each group in their place', async () => {
+  it('drops all segments but the last, and replaces them with an image of each group', async () => {
     const disk = new SimulatedDisk();
     const log = await filled(disk);
     const before = log.segments.length;
@@ -57,7 +57,7 @@ describe('truncation', () => {
     expect(await log.truncate((group) => kept(group, group === 1 ? upTo : {}))).toBe(0);
   });
 
-  it('asks nothing of a group that is deleted', async () => {
+  it('is not held back by a deleted group', async () => {
     const disk = new SimulatedDisk();
     const log = await filled(disk);
     await log.truncate((group) => (group === 1 ? undefined : kept(group)));
@@ -67,7 +67,7 @@ describe('truncation', () => {
     expect(recovered.of(0)).toBe(9);
   });
 
-  it('keeps a segment with damage that is not healed, and drops it once it is', async () => {
+  it('keeps a damaged segment until the damage is repaired', async () => {
     const disk = new SimulatedDisk();
     await (await filled(disk)).close();
     const bytes = disk.files.get(segmentName(1))?.cached;
@@ -80,7 +80,7 @@ describe('truncation', () => {
     expect(log.mode).toBe('up');
   });
 
-  it('never drops an entry whose maker told no slot', async () => {
+  it('never drops an entry that was appended without a slot', async () => {
     const log = await LogFile.open(new SimulatedDisk(), options);
     const { slot: _, ...untold } = entryOf(0, 1, 2_000);
     await log.append(untold);
@@ -88,14 +88,14 @@ describe('truncation', () => {
     expect(await log.truncate((group) => kept(group))).toBe(0);
   });
 
-  it('leaves the log as it was where the disk is full, and stops it where the disk fails', async () => {
+  it('leaves the log unchanged if the disk is full, and stops it if the disk fails', async () => {
     for (const [code, mode] of [
       ['ENOSPC', 'up'],
       ['EIO', 'down'],
     ] as const) {
       const disk = new SimulatedDisk();
       const log = await filled(disk);
-      // The images that truncation writes fit into the segment that this begins.
+      // This append starts a new segment, which has room for the images that truncation writes.
       await log.append(entryOf(0, 10, 16));
       const image = (group: number): LogEntry => entryOf(group, 10 - group, 16, imageKind);
       const before = log.segments;
@@ -118,7 +118,7 @@ describe('truncation', () => {
     }
   });
 
-  it('carries thousands of images in batches that may wait', async () => {
+  it('appends hundreds of images in batches that respect the pending limit', async () => {
     const disk = new SimulatedDisk();
     const log = await LogFile.open(disk, { ...options, segmentBytesMax: 20_000, pendingMax: 64 });
     for (let group = 0; group < 500; group += 1) await log.append(entryOf(group, 1, 8));
@@ -129,7 +129,7 @@ describe('truncation', () => {
     for (let group = 0; group < 500; group += 1) expect(recovered.of(group)).toBe(1);
   });
 
-  it('carries large images a few at a time, so that entries wait for no more than that', async () => {
+  it('appends large images a few at a time, to limit the delay of other entries', async () => {
     const disk = new SimulatedDisk();
     const log = await LogFile.open(disk, { segmentBytesMax: 2_000, pendingMax: 100 });
     for (let slot = 1; slot <= 9; slot += 1) {
@@ -142,7 +142,7 @@ describe('truncation', () => {
     };
     const image = (group: number): LogEntry => entryOf(group, 9, 100_000, imageKind);
     const truncated = log.truncate((group) => kept(group, { image: image(group) }));
-    // An entry that comes meanwhile is written with the images that are under way, not after all.
+    // A concurrent append is written with the current batch of images, not after all of them.
     let isOver = false;
     void truncated.then(() => (isOver = true));
     await log.append(entryOf(0, 10, 16));

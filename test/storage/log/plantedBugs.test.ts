@@ -1,4 +1,6 @@
-/** Bugs planted into the log: the enumeration of crash states, or of damage, must find each. */
+/**
+ * Plants bugs in the log, to check that enumerating crash states or bit flips detects each of them.
+ */
 import fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import type { Chain, Scanned } from '../../../src/storage/log/segment.ts';
@@ -16,7 +18,7 @@ afterEach(() => {
 
 type Exports = Record<string, unknown>;
 
-/** Replaces exports of a file of the log, for all that is imported afterwards. */
+/** Replaces exports of one of the log's modules, for all later imports. */
 function plant(file: string, bug: (original: Exports) => Exports): void {
   vi.resetModules();
   vi.doMock(`../../../src/storage/log/${file}`, async (load) => {
@@ -34,12 +36,12 @@ async function faultsOfCrashes(): Promise<string[]> {
   );
 }
 
-/** Of flips of one bit in every 23rd byte of the log's segments. */
+/** Flips one bit in every 23rd byte of the log's segments, and returns the faults found. */
 async function faultsOfFlips(): Promise<string[]> {
-  const { run } = await import('./logModel.ts');
-  const { judge } = await import('./crashStates.ts');
-  const outcome = await run(new SimulatedDisk(), fixedWorkload, -1);
-  const names = [...outcome.disk.files.keys()].filter((one) => one.endsWith('.wal'));
+  const { runWorkload } = await import('./logModel.ts');
+  const { checkRecovery } = await import('./crashStates.ts');
+  const outcome = await runWorkload(new SimulatedDisk(), fixedWorkload, -1);
+  const names = [...outcome.disk.files.keys()].filter((name) => name.endsWith('.wal'));
   const faults: string[] = [];
   for (const name of names) {
     const length = outcome.disk.files.get(name)?.durable.length ?? 0;
@@ -47,7 +49,7 @@ async function faultsOfFlips(): Promise<string[]> {
       const disk = outcome.disk.crashed(() => true);
       const bytes = disk.files.get(name)?.cached;
       if (bytes !== undefined) bytes[at] = (bytes[at] ?? 0) ^ 1;
-      const { fault } = await judge(disk, outcome).catch((error: unknown) => ({
+      const { fault } = await checkRecovery(disk, outcome).catch((error: unknown) => ({
         fault: String(error),
       }));
       if (fault !== undefined && !fault.includes('called corruption')) faults.push(fault);
@@ -56,20 +58,20 @@ async function faultsOfFlips(): Promise<string[]> {
   return faults;
 }
 
-describe('without a bug', () => {
-  it('nothing is found', async () => {
+describe('without a planted bug', () => {
+  it('no fault is found', async () => {
     expect(await faultsOfCrashes()).toEqual([]);
     expect(await faultsOfFlips()).toEqual([]);
   });
 });
 
-describe('a planted bug is found:', () => {
+describe('a planted bug is found when', () => {
   it('bodies are not compared with their checksums', async () => {
     plant('record.ts', () => ({ checksum: () => 0 }));
     expect((await faultsOfFlips()).join()).toMatch(/entries are wrong/);
   });
 
-  it('damage puts no group in quarantine', async () => {
+  it('damage does not quarantine any group', async () => {
     plant('damageMap.ts', ({ DamageMap }) => ({
       DamageMap: class extends (DamageMap as new (...args: unknown[]) => object) {
         constructor(_damage: unknown, cleared: unknown) {
@@ -80,12 +82,12 @@ describe('a planted bug is found:', () => {
     expect((await faultsOfFlips()).join()).toMatch(/acknowledged/);
   });
 
-  it('no verdict on torn entries is written', async () => {
+  it('recovery does not record which entries were torn', async () => {
     plant('ownRecords.ts', () => ({ encodeVerdict: () => Buffer.alloc(0) }));
     expect((await faultsOfCrashes()).join()).toMatch(/called corruption/);
   });
 
-  it('reading stops in silence at the first bad record', async () => {
+  it('reading stops silently at the first invalid record', async () => {
     plant('segment.ts', ({ scanSegment }) => ({
       *scanSegment(source: object, start: Chain): Generator<Scanned, Chain> {
         const scan = scanSegment as (source: object, start: Chain) => Generator<Scanned, Chain>;

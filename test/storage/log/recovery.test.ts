@@ -1,7 +1,7 @@
 /**
- * Log, item store and archive together, as a node uses them: after any crash the items at their
- * slot and the log from the next slot on are all that was acknowledged, and the archive alone
- * builds the same.
+ * Tests the log, item store and archive together, as a node uses them. After any crash, the item
+ * store plus the log entries after its last applied slot must contain every acknowledged write.
+ * Rebuilding from the archive alone must give the same items.
  */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
@@ -23,7 +23,7 @@ const writesOf = ({ slot = 0, body }: Pick<LogEntry, 'slot' | 'body'>): ItemWrit
   { key: Buffer.from(`key-${slot % 5}`), value: slot % 7 === 0 ? undefined : body },
 ];
 
-/** A node: what it appended to its log, and has not archived, stands in `entries`. */
+/** A minimal node. `#entries` holds the entries appended to its log, by group and slot. */
 class Node {
   readonly #engine: Engine;
   readonly #archiveDisk: SimulatedDisk;
@@ -45,7 +45,7 @@ class Node {
     return this.#items;
   }
 
-  /** Opens what is there; the items catch up with the log. */
+  /** Opens the item store and the log, and applies the entries that the store is missing. */
   async start(): Promise<void> {
     this.#items = await ItemStore.open(this.#engine, storeOptions);
     this.#entries.clear();
@@ -99,7 +99,7 @@ class Node {
     });
   }
 
-  /** Nothing that was not synced is left, nor anything that stood in memory. */
+  /** Discards all unsynced data and in-memory state, then restarts. */
   crash(): Promise<void> {
     this.#disk = this.#disk.crashed(() => false);
     return this.start();
@@ -117,7 +117,7 @@ const steps = fc.array(
 );
 
 describe('a node that crashes', () => {
-  it('holds all that was acknowledged, in its items and its log, and so does the archive', async () => {
+  it('keeps every acknowledged write in its items and log, and the archive rebuilds the same items', async () => {
     let truncated = 0;
     await fc.assert(
       fc.asyncProperty(steps, async (taken) => {
@@ -136,16 +136,16 @@ describe('a node that crashes', () => {
           }
         }
         await node.crash();
-        for (const one of groups) {
-          expect(await node.items.checksum(one)).toEqual(await expected.checksum(one));
+        for (const groupId of groups) {
+          expect(await node.items.checksum(groupId)).toEqual(await expected.checksum(groupId));
         }
         await node.archiveAndTruncate();
-        for (const one of groups) {
-          const upTo = await node.archive.through(one);
-          expect(upTo).toBe(node.acknowledged.get(one) ?? 0);
-          const wanted = { group: one, upTo, writesOf };
+        for (const groupId of groups) {
+          const upTo = await node.archive.through(groupId);
+          expect(upTo).toBe(node.acknowledged.get(groupId) ?? 0);
+          const wanted = { group: groupId, upTo, writesOf };
           const rebuilt = await rebuiltChecksum(node.archive, await memoryEngine(), wanted);
-          expect(rebuilt).toEqual(await expected.checksum(one));
+          expect(rebuilt).toEqual(await expected.checksum(groupId));
           truncated += upTo;
         }
       }),

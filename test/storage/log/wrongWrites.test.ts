@@ -1,7 +1,12 @@
 /**
- * Disks that say they have written what they have not, or not there. What must hold: no wrong entry is handed on,
- * and a group that is up lacks nothing, unless the log only seems to end earlier: that its peers alone can tell,
- * see test/process/broughtBack.test.ts. With BISIM_LONG=1 each kind befalls 100,000 writes.
+ * Tests disks that report success for a write that was lost, short, misdirected or stale.
+ *
+ * Invariants:
+ * - Recovery delivers no corrupted entry.
+ * - A group that is up is missing no entry, unless the log merely appears to end earlier. Only
+ *   peers can detect that case; see test/process/broughtBack.test.ts.
+ *
+ * With BISIM_LONG=1, each kind of fault is applied to 100,000 writes.
  */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
@@ -10,13 +15,13 @@ import { LogFile } from '../../../src/storage/log/logFile.ts';
 import { sectorBytes, SimulatedDisk } from '../../simulation/disk.ts';
 import type { SimulatedFile } from '../../simulation/disk.ts';
 import { SeededRandom } from '../../simulation/seededRandom.ts';
-import { groups, options, Recovered, run, workloads } from './logModel.ts';
+import { groups, options, Recovered, runWorkload, workloads } from './logModel.ts';
 
 const isLong = process.env['BISIM_LONG'] === '1';
 const writesMin = isLong ? 100_000 : 100;
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
 
-/** Of a file that is there in the end. */
+/** A write to a file that still exists at the end of the workload. */
 interface Write {
   readonly name: string;
   readonly at: number;
@@ -24,7 +29,7 @@ interface Write {
 }
 
 class WatchedDisk extends SimulatedDisk {
-  /** By the contents of files, which keep what they are when they get other names. */
+  /** Keyed by a file's content object, whose identity survives a rename. */
   readonly #writes = new Map<unknown, Omit<Write, 'name'>[]>();
 
   override async open(name: string, mode: 'create' | 'existing'): Promise<SimulatedFile> {
@@ -49,7 +54,7 @@ class WatchedDisk extends SimulatedDisk {
 
 type Instead = (write: Write, all: readonly Write[], random: SeededRandom) => readonly Write[];
 
-/** What the disk does in place of a write. */
+/** For each kind of fault, the writes that the disk performs instead of the requested one. */
 const kinds: Readonly<Record<string, Instead>> = {
   lost: () => [],
   short: (write, _, random) => [
@@ -59,7 +64,7 @@ const kinds: Readonly<Record<string, Instead>> = {
     const { name, at } = random.pick(all);
     return [{ name, bytes, at: at + random.pick([0, 0, sectorBytes]) }];
   },
-  /** Its place keeps what another write has left there. */
+  /** The target range holds the bytes of another write. */
   stale: (write, all, random) => [
     { ...write, bytes: random.pick(all).bytes.subarray(0, write.bytes.length) },
   ],
@@ -74,7 +79,7 @@ async function diskOf(names: readonly string[], writes: readonly Write[]): Promi
   return disk.copy();
 }
 
-async function outcomeOf(disk: SimulatedDisk, asked: ReadonlyMap<number, number>): Promise<string> {
+async function outcomeOf(disk: SimulatedDisk, submitted: ReadonlyMap<number, number>): Promise<string> {
   const recovered = new Recovered();
   const log = await LogFile.open(disk, { ...options, onRecord: recovered.onRecord }).catch(
     (error: unknown) => {
@@ -85,12 +90,12 @@ async function outcomeOf(disk: SimulatedDisk, asked: ReadonlyMap<number, number>
   const up = groups.filter((group) => log.modeOf(group) === 'up');
   await log.close();
   if (recovered.wrong > 0) return 'wrong entries';
-  if (up.some((group) => recovered.of(group) !== asked.get(group))) return 'ends earlier';
+  if (up.some((group) => recovered.of(group) !== submitted.get(group))) return 'ends earlier';
   return up.length < groups.length ? 'seen' : 'whole';
 }
 
 it.each(Object.entries(kinds))(
-  'a write that is %s hands on nothing wrong, and leaves no hole unseen',
+  'a %s write yields no corrupted entry and no undetected gap',
   { timeout: isLong ? 3_600_000 : 120_000 },
   async (_, instead) => {
     const random = new SeededRandom(seed);
@@ -99,12 +104,12 @@ it.each(Object.entries(kinds))(
       const [drawn = []] = fc.sample(workloads, { seed: random.next(), numRuns: 1 });
       const workload = drawn.filter((action) => action !== 'crash');
       const disk = new WatchedDisk();
-      const { asked } = await run(disk, workload, -1);
+      const { submitted } = await runWorkload(disk, workload, -1);
       const [names, all] = [await disk.list(), disk.writes];
       const last = all.findLast(({ name }) => name.endsWith('.wal'));
       for (const write of all) {
         const done = [...all.filter((each) => each !== write), ...instead(write, all, random)];
-        const outcome = await outcomeOf(await diskOf(names, done), asked);
+        const outcome = await outcomeOf(await diskOf(names, done), submitted);
         const right = ['seen', 'whole', ...(write === last ? ['ends earlier'] : [])];
         expect(right, `${write.name} at ${write.at}, of ${JSON.stringify(workload)}`).toContain(
           outcome,
