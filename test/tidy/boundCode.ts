@@ -1,4 +1,7 @@
-/** A protocol function that only a binding calls is verified but never runs. */
+/**
+ * Checks that production code uses every protocol function that a binding uses. A function that
+ * only a binding calls would be verified but never run.
+ */
 import { dirname, join } from 'node:path/posix';
 import ts from 'typescript';
 import type { FileSet, Violation } from './fileSet.ts';
@@ -11,7 +14,7 @@ const observers = 'invariants';
 /** A top-level declaration, as `path#name`. */
 type Id = string;
 
-/** Where a file's imported names come from: an `Id`, or a path for `import * as`. */
+/** Maps each imported name to its origin: an `Id`, or a path for `import * as`. */
 function importedNames(source: ts.SourceFile): Map<string, string> {
   const names = new Map<string, string>();
   for (const { importClause, moduleSpecifier } of source.statements.filter(
@@ -96,7 +99,10 @@ function statementsUnder(
   });
 }
 
-/** What the store uses, directly or through other protocol code. `src/recorded` only checks it. */
+/**
+ * Returns the protocol declarations that the database uses, directly or through other protocol
+ * code. Uses in `src/recorded` do not count, since that code only checks the database.
+ */
 function usedInProduction(files: FileSet): Set<Id> {
   const callees = new Map<Id, Id[]>();
   const reached = new Set<Id>();

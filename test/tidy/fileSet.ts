@@ -1,16 +1,16 @@
 /**
- * The repository as the tidy rules see it: paths and texts, nothing else, so that a
- * test can plant a violation in a set that exists only in memory.
+ * The input of the tidy rules, which lint the repository. It consists only of paths and texts, so
+ * that a test can plant a violation in an in-memory file set.
  */
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path/posix';
 import ts from 'typescript';
 
-/** Path from the repository's root (forward slashes) to text. */
+/** Maps each path, relative to the repository root and with forward slashes, to the file's text. */
 export type FileSet = ReadonlyMap<string, string>;
 
-/** One broken rule, in the words shown to whoever broke it. */
+/** A rule violation, with the message shown to the developer. */
 export interface Violation {
   readonly path: string;
   readonly message: string;
@@ -26,7 +26,7 @@ function listWithGit(root: string): string[] {
   }).split('\0');
 }
 
-/** For a source archive: every file outside the folders that .gitignore names. */
+/** Lists every file outside the folders that .gitignore names. Used in a source archive. */
 function listWithoutGit(root: string): string[] {
   const ignored = new Set(readFileSync(join(root, '.gitignore'), 'utf8').split(/\/?\r?\n/));
   const list = (folder: string): string[] =>
@@ -38,7 +38,7 @@ function listWithoutGit(root: string): string[] {
   return list('');
 }
 
-/** Every tracked or new text file that git does not ignore. */
+/** Reads every tracked or new text file that git does not ignore. */
 export function readRepository(root: string): FileSet {
   const paths = existsSync(join(root, '.git')) ? listWithGit(root) : listWithoutGit(root);
   const files = new Map<string, string>();
@@ -50,7 +50,7 @@ export function readRepository(root: string): FileSet {
   return files;
 }
 
-// A file that git still lists but that is deleted in the working tree.
+// Returns undefined for a file that git still lists but that was deleted from the working tree.
 function readOrNothing(path: string): string | undefined {
   try {
     return readFileSync(path, 'utf8');
@@ -75,7 +75,10 @@ export function parse(path: string, text: string): ts.SourceFile {
   return source;
 }
 
-/** What a file imports, types included: repository paths for relative ones, names as written else. */
+/**
+ * Returns a file's imports, including type imports. Relative imports are resolved to repository
+ * paths, and others are returned as written.
+ */
 export function importsOf(path: string, text: string): { target: string; relative: boolean }[] {
   return ts
     .preProcessFile(text, true, true)
@@ -86,7 +89,7 @@ export function importsOf(path: string, text: string): { target: string; relativ
     );
 }
 
-/** Names of what a file exports; `kind` tells values from types. */
+/** Returns the names that a file exports. `kind` distinguishes values from types. */
 export function exportsOf(
   path: string,
   text: string,
@@ -113,8 +116,8 @@ function declaredExports(
   statement: ts.Statement,
 ): { name: string; kind: 'value' | 'type'; reExport: boolean }[] {
   const modifiers = ts.canHaveModifiers(statement) ? (ts.getModifiers(statement) ?? []) : [];
-  if (!modifiers.some((one) => one.kind === ts.SyntaxKind.ExportKeyword)) return [];
-  if (modifiers.some((one) => one.kind === ts.SyntaxKind.DefaultKeyword)) {
+  if (!modifiers.some(({ kind }) => kind === ts.SyntaxKind.ExportKeyword)) return [];
+  if (modifiers.some(({ kind }) => kind === ts.SyntaxKind.DefaultKeyword)) {
     return [{ name: 'default', kind: 'value', reExport: false }];
   }
   if (ts.isVariableStatement(statement)) {

@@ -1,4 +1,7 @@
-/** Each of the nine rules in docs/internals/hard-rules.md names tests, and each of these exists. */
+/**
+ * Checks that hardRules.json lists tests for each of the nine rules in
+ * docs/internals/hard-rules.md, and that those tests exist.
+ */
 import type { FileSet, Violation } from './fileSet.ts';
 
 type TitlesByFile = Readonly<Record<string, readonly string[]>>;
@@ -24,7 +27,7 @@ function problems(rule: number, tests: TitlesByFile, files: FileSet): string[] {
   });
 }
 
-/** As a whole string literal, whichever quotes it has. */
+/** Matches the title as a whole string literal, with any kind of quotes. */
 function hasTitle(text: string, title: string): boolean {
   return ["'", '"', '`'].some((quote) => text.includes(`${quote}${title}${quote}`));
 }

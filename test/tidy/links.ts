@@ -1,13 +1,16 @@
-/** Links of the manual lead somewhere: to a file of the repository, and to a heading of that page. */
+/**
+ * Checks that each link in the manual points to an existing file, and to an existing heading if it
+ * has an anchor.
+ */
 import { dirname, extname, join, relative } from 'node:path/posix';
 import type { FileSet, Violation } from './fileSet.ts';
 
-/** Of other kinds of files the rules are not told. */
+/** The extensions that the file set contains. Links to other kinds of files cannot be checked. */
 const known = ['.ts', '.tsx', '.js', '.tla', '.cfg', '.json', '.md'];
 
 const withoutCode = (page: string): string => page.replace(/^```[^]*?^```/gm, '');
 
-/** Headings as GitHub names them, and explicit anchors. */
+/** Returns a page's anchors: those that GitHub derives from headings, and explicit ones. */
 export function anchorsOf(page: string): readonly string[] {
   const prose = withoutCode(page);
   const headings = [...prose.matchAll(/^#+ (.+)$/gm)].map(([, heading = '']) =>
@@ -42,7 +45,7 @@ function whyBroken(files: FileSet, from: string, link: string): string | undefin
     const isThere = anchor === undefined || anchorsOf(text).includes(anchor);
     return isThere ? undefined : `${path} has no such heading`;
   }
-  // Without an extension it is a folder, unless it is named like `Containerfile`.
+  // A path without an extension is a folder, unless it is capitalized like `Containerfile`.
   const isUnknown =
     extname(path) === '' ? /\/[A-Z]\w+$/.test(path) : !known.includes(extname(path));
   if (isUnknown) return undefined;

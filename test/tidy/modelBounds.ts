@@ -1,14 +1,17 @@
-// The numbers and set sizes that bound a finite model, for specs/README.md.
+// Computes the numbers and set sizes that bound a finite model, for specs/README.md.
 
 import type { Cfg, CfgConstant } from '../../conformance/spec/cfg.ts';
 
 export interface Instance {
   readonly cfg: Cfg;
-  /** The text of the root module and of those that it extends. */
+  /** The text of the root module and of the modules that it extends. */
   readonly definitions: string;
 }
 
-/** Undefined unless the constant is a literal number, range or flat set. */
+/**
+ * Returns a constant's value or size, or undefined unless it is a literal number, range or flat
+ * set.
+ */
 export function sizeOf({ kind, value }: CfgConstant, definitions: string): number | undefined {
   const definition = (): string =>
     new RegExp(`^${value} ==(.*(?:\\n +.*)*)`, 'm').exec(definitions)?.[1] ?? '';

@@ -1,12 +1,13 @@
 /**
- * One hop: from a spec's action to its function, its tests and its key in the binding by
- * name alone. What the spec declares comes from the SANY parser; the rest from the files.
+ * Checks the naming convention that links a spec to its code: the name of an action alone must lead
+ * to its function, its tests and its key in the binding. The spec's declarations come from the SANY
+ * parser, and everything else from the file set.
  */
 import ts from 'typescript';
 import type { FileSet, Violation } from './fileSet.ts';
 import { exportsOf, importsOf, isCode, parse } from './fileSet.ts';
 
-/** What SANY says of one module that has code. */
+/** The names that SANY reports for a module that has an implementation. */
 export interface SpecNames {
   readonly module: string;
   readonly actions: readonly string[];
@@ -20,14 +21,14 @@ export function lowerFirst(name: string): string {
   return name.slice(0, 1).toLowerCase() + name.slice(1);
 }
 
-/** The files of a code unit: `src/protocol/x.ts`, or a folder of the same stem, or both. */
+/** Returns the files that implement one spec: `src/protocol/x.ts`, a folder `x/`, or both. */
 export function unitFiles(files: FileSet, stem: string): string[] {
   return [...files.keys()].filter(
     (path) => path === `${stem}.ts` || (path.startsWith(`${stem}/`) && isCode(path)),
   );
 }
 
-/** Modules of the table in specs/README.md that have code: spec path to the stem of the code. */
+/** Returns the specs in the table of specs/README.md that have code, with the code's path stem. */
 export function modulesWithCode(files: FileSet): { spec: string; stem: string }[] {
   const found: { spec: string; stem: string }[] = [];
   for (const line of (files.get('specs/README.md') ?? '').split('\n')) {
@@ -39,15 +40,18 @@ export function modulesWithCode(files: FileSet): { spec: string; stem: string }[
 }
 
 /**
- * What TLA+ has built in and the code must make itself: a ballot is a number there, a log a
- * sequence. Whoever reads states from a disk or a wire needs them too.
+ * These files implement data types that TLA+ has built in: in the spec, a ballot is a number and a
+ * log is a sequence. Code that decodes states from disk or the network needs their exports too.
  */
 const valueFiles: readonly string[] = [
   'src/protocol/replication/ballot.ts',
   'src/protocol/replication/commandLog.ts',
 ];
 
-/** Exports of the code are `init`, `invariants`, the actions, and operators of the spec. */
+/**
+ * The code must export `init`, `invariants` and each action, and otherwise only the spec's
+ * operators.
+ */
 export function codeNamesFollowSpec(files: FileSet, stem: string, spec: SpecNames): Violation[] {
   const unit = unitFiles(files, stem);
   if (unit.length === 0) return [{ path: stem, message: `has no code for ${spec.module}` }];
@@ -73,8 +77,8 @@ export function codeNamesFollowSpec(files: FileSet, stem: string, spec: SpecName
   return violations;
 }
 
-// What a folder's files export to each other, or to a unit of the same room that builds on it, and
-// no other room of src takes, is the folder's own.
+// An export of a multi-file unit is internal if it is used only within src/protocol, by the unit
+// itself or by another unit built on it.
 function isInternal(
   files: FileSet,
   unit: readonly string[],
@@ -98,7 +102,7 @@ function environmentNames(files: FileSet): Set<string> {
   );
 }
 
-/** Every action has a `describe` of its name in the test of its file. */
+/** Every action must have a `describe` block of the same name in the tests of its code. */
 export function actionsAreDescribed(files: FileSet, stem: string, spec: SpecNames): Violation[] {
   const testStem = stem.replace(/^src\//, 'test/');
   const tests = unitFiles(files, testStem).concat(
@@ -119,7 +123,7 @@ export function actionsAreDescribed(files: FileSet, stem: string, spec: SpecName
     }));
 }
 
-/** The keys of a binding's `actions` are the spec's actions, all of them and no other. */
+/** The keys of a binding's `actions` must be exactly the spec's actions. */
 export function bindingKeysFollowSpec(files: FileSet, stem: string, spec: SpecNames): Violation[] {
   const path = stem.replace('src/protocol/', 'test/conformance/') + '.ts';
   const text = files.get(path);
@@ -132,13 +136,13 @@ export function bindingKeysFollowSpec(files: FileSet, stem: string, spec: SpecNa
   }
   for (const key of keys) {
     if (!spec.actions.includes(key)) {
-      violations.push({ path, message: `names ${key}, which ${spec.module} has not` });
+      violations.push({ path, message: `names ${key}, which ${spec.module} does not define` });
     }
   }
   return violations;
 }
 
-// The object literal of `actions: {…}` or `const actions = {…}`; spreads are not followed.
+// Returns the keys of `actions: {…}` or `const actions = {…}`. Spreads are not followed.
 function actionKeys(source: ts.SourceFile): string[] | undefined {
   let keys: string[] | undefined;
   const visit = (node: ts.Node): void => {

@@ -1,6 +1,7 @@
 /**
- * The rooms inside the toolkit and inside the services stand in an order, lowest first: one imports
- * only rooms below its own, so that a reader who knows a room needs nothing that is built on it.
+ * Checks the layering of the toolkit's and the services' subdirectories, which are listed lowest
+ * first. A directory may import only from lower layers, so that it can be understood without the
+ * code built on it.
  */
 import type { FileSet, Violation } from './fileSet.ts';
 import { importsOf, isCode } from './fileSet.ts';
@@ -39,7 +40,10 @@ const orders: Readonly<Record<string, readonly (readonly string[])[]>> = {
   ],
 };
 
-/** Files of no room, such as the entries, import any; `config.ts` may be imported by any. */
+/**
+ * Files outside the subdirectories, such as entry points and `config.ts`, are exempt: they may
+ * import, and be imported by, any layer.
+ */
 export function roomsFollowTheirOrder(files: FileSet): Violation[] {
   return Object.entries(orders).flatMap(([folder, order]) =>
     [...files]
@@ -57,13 +61,13 @@ function upward(
   const room = roomBelow(folder, path);
   if (room === undefined) return [];
   const level = order.findIndex((rooms) => rooms.includes(room));
-  if (level < 0) return [{ path, message: `the room ${room} has no place in the order of rooms` }];
+  if (level < 0) return [{ path, message: `the directory ${room} is in no layer` }];
   const above = importsOf(path, text).flatMap(({ target, relative }) => {
     const other = relative ? roomBelow(folder, target) : undefined;
     if (other === undefined || other === room) return [];
     return order.slice(0, level).some((rooms) => rooms.includes(other)) ? [] : [target];
   });
-  return above.map((target) => ({ path, message: `${room} stands below ${target}` }));
+  return above.map((target) => ({ path, message: `${room} may not import ${target}, which is not in a lower layer` }));
 }
 
 function roomBelow(folder: string, path: string): string | undefined {

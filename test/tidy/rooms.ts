@@ -1,7 +1,7 @@
 /**
- * Who may import whom, as docs and compiler agree: `protocol`, `item` and `world` stand
- * alone, arrows point inwards, the toolkit knows nothing of the database, and no two
- * rooms import each other.
+ * Checks which directories may import which. `protocol`, `item` and `world` import no other
+ * directory, imports point toward lower layers, the toolkit knows nothing about the database, and
+ * no two directories import each other.
  */
 import type { FileSet, Violation } from './fileSet.ts';
 import { importsOf, isCode } from './fileSet.ts';
@@ -23,21 +23,24 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
 
 const topLevelNames = ['specs', 'src', 'conformance', 'test', 'bench', 'docs'];
 
-/** The room of a path: a folder of src, or a top-level folder. */
+/** Returns the directory that a path belongs to: a folder of src, or a top-level folder. */
 export function roomOf(path: string): string {
   const [top = '', second = '', third] = path.split('/');
   if (top === 'src') return third === undefined ? second.replace(/\.[jt]s$/, '') : second;
   return second === '' || top.startsWith('.') ? 'root' : top;
 }
 
-/** Sub-rooms of the toolkit count as rooms for two-way pairs; its entries stand for themselves. */
+/**
+ * For the mutual-import rule, each subdirectory and top-level file of the toolkit counts
+ * separately.
+ */
 function pairRoomOf(path: string): string {
   const room = roomOf(path);
   if (room !== 'conformance') return room;
   return path.split('/').slice(0, 2).join('/');
 }
 
-/** Top-level folders are fixed. */
+/** Only the listed top-level folders may exist. */
 export function onlyKnownTopLevelFolders(files: FileSet): Violation[] {
   const violations: Violation[] = [];
   for (const path of files.keys()) {
@@ -48,7 +51,7 @@ export function onlyKnownTopLevelFolders(files: FileSet): Violation[] {
   return violations;
 }
 
-/** Arrows between rooms are those of the architecture, and nothing imports test. */
+/** Imports between directories must be listed in `mayImport`, and only tests may import tests. */
 export function importsFollowTheArchitecture(files: FileSet): Violation[] {
   const violations: Violation[] = [];
   for (const [path, text] of files) {
@@ -56,7 +59,7 @@ export function importsFollowTheArchitecture(files: FileSet): Violation[] {
     const room = roomOf(path);
     const allowed = mayImport[room];
     if (!allowed) {
-      violations.push({ path, message: `the room ${room} is not in the architecture` });
+      violations.push({ path, message: `the directory ${room} is not in the architecture` });
       continue;
     }
     for (const { target, relative } of importsOf(path, text)) {
@@ -72,13 +75,18 @@ export function importsFollowTheArchitecture(files: FileSet): Violation[] {
   return violations;
 }
 
-/** Pure themselves: exact numbers, and parsers. */
+/**
+ * The packages that pure directories may import. They are pure too: exact arithmetic and parsing.
+ */
 const pureImports: Readonly<Record<string, readonly string[]>> = {
   protocol: [],
   item: ['big.js', 'chevrotain'],
 };
 
-/** The toolkit and the database import packages that are declared, the pure rooms only pure ones. */
+/**
+ * The toolkit and the database may import only declared packages, and pure directories only pure
+ * ones.
+ */
 export function packagesAreDeclared(files: FileSet): Violation[] {
   const manifest = JSON.parse(files.get('package.json') ?? '{}') as {
     dependencies?: Record<string, string>;
@@ -94,7 +102,7 @@ export function packagesAreDeclared(files: FileSet): Violation[] {
     for (const { target, relative } of importsOf(path, text)) {
       if (relative) continue;
       if (pure?.includes(target) === false) {
-        violations.push({ path, message: `a pure room does not import ${target}` });
+        violations.push({ path, message: `a pure directory may not import ${target}` });
       } else if (!isDeclared(target, declared, room)) {
         violations.push({ path, message: `${target} is neither node: nor a declared dependency` });
       }
@@ -105,14 +113,14 @@ export function packagesAreDeclared(files: FileSet): Violation[] {
 
 function isDeclared(target: string, declared: readonly string[], room: string): boolean {
   if (target.startsWith('node:')) return true;
-  // An installed triad runs from bundles, which contain it: see rolldown.config.js.
+  // An installed triad runs from bundles that include this package. See rolldown.config.js.
   if (['services', 'api'].includes(room) && target === 'prom-client') return true;
   if (room === 'main' && /^bisim(\/recorder|\/history)?$/.test(target)) return true;
   if (room === 'recorded' && /^bisim(\/recorder)?$/.test(target)) return true;
   return declared.some((name) => target === name || target.startsWith(`${name}/`));
 }
 
-/** No two rooms import each other, the toolkit's own rooms included. */
+/** No two directories may import each other, including the toolkit's subdirectories. */
 export function noTwoWayPair(files: FileSet): Violation[] {
   const arrows = new Map<string, string>();
   for (const [path, text] of files) {

@@ -1,5 +1,5 @@
 /**
- * The test of the tidy test: each rule passes a small clean repository and catches each
+ * Tests the tidy rules themselves: each rule must accept a small clean repository and catch every
  * violation planted in it.
  */
 import { describe, expect, it } from 'vitest';
@@ -77,7 +77,7 @@ const hop =
   (files) =>
     rule(files, 'src/protocol/lock', lock);
 
-/** A rule, and what is planted for it to catch. */
+/** Each rule, with the repositories that violate it. */
 const planted: [string, Rule, Record<string, FileSet>][] = [
   [
     'boundCodeRunsInProduction',
@@ -118,7 +118,7 @@ const planted: [string, Rule, Record<string, FileSet>][] = [
       'protocol imports world': repository({
         'src/protocol/x.ts': "import { a } from '../world/clock.ts';\n",
       }),
-      'a type counts': repository({
+      'a type-only import': repository({
         'src/item/x.ts': "import type { A } from '../api/a.ts';\n",
       }),
       'storage imports services': repository({
@@ -133,7 +133,7 @@ const planted: [string, Rule, Record<string, FileSet>][] = [
       'a benchmark imports test': repository({
         'bench/x.ts': "import { lock } from '../test/conformance/lock.ts';\n",
       }),
-      'a room nobody knows': repository({ 'src/cache/x.ts': '' }),
+      'an unknown directory': repository({ 'src/cache/x.ts': '' }),
     },
   ],
   [
@@ -141,33 +141,33 @@ const planted: [string, Rule, Record<string, FileSet>][] = [
     rooms.packagesAreDeclared,
     {
       'an undeclared package': repository({ 'conformance/x.ts': "import ts from 'typescript';\n" }),
-      'node: in a pure room': repository({
+      'node: in a pure directory': repository({
         'src/protocol/x.ts': "import { readFileSync } from 'node:fs';\n",
       }),
-      'a package in a pure room': repository({ 'src/item/x.ts': "import { z } from 'zod';\n" }),
+      'a package in a pure directory': repository({ 'src/item/x.ts': "import { z } from 'zod';\n" }),
     },
   ],
   [
-    'noTwoWayPair',
+    'noMutualImports',
     rooms.noTwoWayPair,
     {
-      'two rooms of the toolkit': repository({
+      'two directories of the toolkit': repository({
         'conformance/tlc/x.ts': "import { a } from '../spec/y.ts';\n",
         'conformance/spec/z.ts': "import type { B } from '../tlc/x.ts';\n",
       }),
     },
   ],
   [
-    'roomsFollowTheirOrder',
+    'directoriesFollowLayers',
     roomsFollowTheirOrder,
     {
-      'a room that imports one above it': repository({
+      'a directory that imports a higher layer': repository({
         'conformance/tlc/x.ts': "import { a } from '../spec/y.ts';\n",
       }),
-      'two of one level': repository({
+      'an import within one layer': repository({
         'src/services/requests/x.ts': "import { a } from '../replica/y.ts';\n",
       }),
-      'a room without a place': repository({ 'conformance/tricks/x.ts': '' }),
+      'a directory in no layer': repository({ 'conformance/tricks/x.ts': '' }),
     },
   ],
   [
@@ -199,13 +199,13 @@ const planted: [string, Rule, Record<string, FileSet>][] = [
   ],
   ['pagesHaveText', style.pagesHaveText, { 'an empty page': repository({ 'docs/x.md': '\n' }) }],
   [
-    'linksLeadSomewhere',
+    'linksResolve',
     linksLeadSomewhere,
     {
-      'a file that is gone': repository({ 'docs/x.md': '[it](../src/protocol/key.ts)\n' }),
-      'a cited source that is gone': repository({ 'docs/x.md': '`src/protocol/key.ts`\n' }),
-      'a folder that is gone': repository({ 'docs/x.md': '[it](../specs/key)\n' }),
-      'a heading that is gone': repository({ 'docs/x.md': '# Locks\n\n[it](#keys)\n' }),
+      'a missing file': repository({ 'docs/x.md': '[it](../src/protocol/key.ts)\n' }),
+      'a missing cited source': repository({ 'docs/x.md': '`src/protocol/key.ts`\n' }),
+      'a missing folder': repository({ 'docs/x.md': '[it](../specs/key)\n' }),
+      'a missing heading': repository({ 'docs/x.md': '# Locks\n\n[it](#keys)\n' }),
     },
   ],
   [
@@ -229,7 +229,7 @@ const planted: [string, Rule, Record<string, FileSet>][] = [
     },
   ],
   [
-    'pureRoomsArePure',
+    'pureDirectoriesArePure',
     style.pureRoomsArePure,
     Object.fromEntries(
       [
@@ -264,7 +264,7 @@ const planted: [string, Rule, Record<string, FileSet>][] = [
     'cfgsAreExplicit',
     specs.cfgsAreExplicit,
     {
-      'no word on deadlock': repository({
+      'no CHECK_DEADLOCK': repository({
         'specs/lock/MCLock.cfg': 'SPECIFICATION Spec\nINVARIANTS A\n',
       }),
       'nothing to check': repository({
@@ -300,8 +300,8 @@ const planted: [string, Rule, Record<string, FileSet>][] = [
     'mutantsApply',
     specs.mutantsApply,
     {
-      'find stands nowhere': withMutant({ find: 'holder = Nobody' }),
-      'find stands twice': withMutant({ find: 'o' }),
+      'find does not occur': withMutant({ find: 'holder = Nobody' }),
+      'find occurs more than once': withMutant({ find: 'o' }),
       'no such file': withMutant({ file: 'specs/lock/Gone.tla' }),
       'no such model': withMutant({ killedBy: 'MCOther' }),
       'no such control': withMutant({ control: 'MCOther' }),
@@ -323,18 +323,18 @@ const planted: [string, Rule, Record<string, FileSet>][] = [
       'no invariants': repository({
         'src/protocol/lock.ts': 'export const init = 1;\nexport const acquire = 1;\n',
       }),
-      'an export the spec has not': repository({
+      'an export that the spec does not define': repository({
         'src/protocol/lock.ts': `${clean['src/protocol/lock.ts'] ?? ''}export const steal = 1;\n`,
       }),
       'no code': without('src/protocol/lock.ts'),
-      'an extra export that leaves its folder': repository({
+      'an extra export that is used outside src/protocol': repository({
         'src/protocol/lock/queue.ts': 'export const shift = 1;\n',
         'src/services/x.ts': "import { shift } from '../protocol/lock/queue.ts';\n",
       }),
     },
   ],
   [
-    'actionsAreDescribed',
+    'actionsHaveDescribeBlocks',
     hop(oneHop.actionsAreDescribed),
     { 'no describe': repository({ 'test/protocol/lock.test.ts': "it('acquires', () => {});\n" }) },
   ],
@@ -343,8 +343,8 @@ const planted: [string, Rule, Record<string, FileSet>][] = [
     hop(oneHop.bindingKeysFollowSpec),
     {
       'no binding': without('test/conformance/lock.ts'),
-      'a key too few': repository({ 'test/conformance/lock.ts': 'const actions = {};\n' }),
-      'a key too many': repository({
+      'a missing key': repository({ 'test/conformance/lock.ts': 'const actions = {};\n' }),
+      'an extra key': repository({
         'test/conformance/lock.ts': 'const actions = { Acquire: 1, Steal: 2 } as const;\n',
       }),
     },
@@ -365,7 +365,7 @@ describe('the tidy rules', () => {
     });
   }
 
-  it('lets a file past its length become a folder whose inner exports stay inside', () => {
+  it('lets a unit be split into a folder whose helper exports are used only internally', () => {
     const files = repository({
       'src/protocol/lock/queue.ts': 'export const shift = 1;\n',
       'src/protocol/lock.ts': `import { shift } from './lock/queue.ts';\n${clean['src/protocol/lock.ts'] ?? ''}`,
@@ -373,7 +373,7 @@ describe('the tidy rules', () => {
     expect(oneHop.codeNamesFollowSpec(files, 'src/protocol/lock', lock)).toEqual([]);
   });
 
-  it('misses a hard rule without a test, and a test without its title', () => {
+  it('reports a hard rule without a test, and a listed test that does not exist', () => {
     const valid = { 'a.test.ts': ['holds'] };
     const others = Object.fromEntries([1, 2, 3, 4, 5, 6, 7, 8].map((rule) => [rule, valid]));
     const files = (last?: object): FileSet =>

@@ -1,6 +1,6 @@
 /**
- * Rules on specs/: every module has a header, every cfg states what it must, every model
- * and mutant of the tables exists and applies.
+ * Rules for specs/: every module has a header, every cfg is explicit, and every model and mutant in
+ * the manifests exists and applies.
  */
 import { basename, dirname, join } from 'node:path/posix';
 import { parseCfg } from '../../conformance/spec/cfg.ts';
@@ -29,7 +29,7 @@ interface MutantRow {
 
 const headerLettersMin = 40;
 
-/** A module says what it is before its first declaration, in a boxed comment or lines. */
+/** A module must have a descriptive comment, block or line, before its first declaration. */
 export function specModulesHaveHeaders(files: FileSet): Violation[] {
   const violations: Violation[] = [];
   for (const [path, text] of files) {
@@ -48,14 +48,14 @@ export function specModulesHaveHeaders(files: FileSet): Violation[] {
   return violations;
 }
 
-// The comments above the MODULE line and those between it and the first declaration.
+// Returns the comments above the MODULE line, and those between it and the first declaration.
 function headerComment(text: string, start: number, length: number): string {
   const above = text.slice(0, start);
   const below = /^(\s*(\(\*[^]*?\*\)|\\\*[^\n]*|EXTENDS[^\n]*))*/.exec(text.slice(start + length));
   return above + (below?.[0] ?? '').replace(/EXTENDS[^\n]*/g, '');
 }
 
-/** A cfg always says which behaviours, which properties, and whether deadlock is an error. */
+/** A cfg must state its specification, its properties, and whether deadlock is an error. */
 export function cfgsAreExplicit(files: FileSet): Violation[] {
   const violations: Violation[] = [];
   for (const [path, text] of files) {
@@ -95,7 +95,9 @@ function modelsAndProofs(files: FileSet, path: string, violations: Violation[]):
   return [...models, ...named.map(({ name, module, cfg }) => ({ model: name, module, cfg }))];
 }
 
-/** Every model of a room's table exists, and no cfg or MC module is left out of it. */
+/**
+ * Every model in a directory's models.json must exist, and every cfg there must be listed in it.
+ */
 export function modelsAreComplete(files: FileSet): Violation[] {
   const violations: Violation[] = [];
   for (const path of files.keys()) {
@@ -151,7 +153,9 @@ export function moduleOf(files: FileSet, room: string, { module, model }: ModelR
   return module === undefined && !files.has(own) && files.has(shared) ? shared : own;
 }
 
-/** A mutant's `find` stands exactly once in its file, and what it names exists. */
+/**
+ * A mutant's `find` must occur exactly once in its file, and the models that it names must exist.
+ */
 export function mutantsApply(files: FileSet): Violation[] {
   const violations: Violation[] = [];
   for (const path of files.keys()) {
@@ -178,7 +182,7 @@ function mutantProblems(
 ): string[] {
   const problems: string[] = [];
   const key = `${mutant.id} ${mutant.file}`;
-  if (seen.has(key)) problems.push('stands in the table twice');
+  if (seen.has(key)) problems.push('is listed twice');
   seen.add(key);
   for (const named of [mutant.killedBy, mutant.control]) {
     if (!models.has(named)) problems.push(`no model is called ${named}`);

@@ -1,20 +1,23 @@
 /**
- * Rules on single files: exports, and the purity of the pure rooms
- * (what the compiler's library alone cannot refuse).
+ * Rules for individual files: export style, and the purity of src/protocol and src/item where the
+ * compiler's `lib` setting cannot enforce it.
  */
 import ts from 'typescript';
 import type { FileSet, Violation } from './fileSet.ts';
 import { exportsOf, isCode, parse } from './fileSet.ts';
 import { roomOf } from './rooms.ts';
 
-/** A page that lost its text is still a file that others link to. */
+/** An accidentally emptied page would still pass the link check. */
 export function pagesHaveText(files: FileSet): Violation[] {
   return [...files]
     .filter(([path, text]) => path.endsWith('.md') && text.trim() === '')
     .map(([path]) => ({ path, message: 'is an empty page' }));
 }
 
-/** Named exports only; tools that read a default export have their config at a project's root. */
+/**
+ * Only named exports are allowed, except in root config files, whose tools require a default
+ * export.
+ */
 export function noDefaultExports(files: FileSet): Violation[] {
   const violations: Violation[] = [];
   for (const [path, text] of files) {
@@ -26,7 +29,7 @@ export function noDefaultExports(files: FileSet): Violation[] {
   return violations;
 }
 
-/** Only the published entries may do nothing but pass on what other files export. */
+/** Only the published entry points may consist solely of re-exports. */
 export function onlyEntriesAreBarrels(files: FileSet): Violation[] {
   const entries = publishedEntries(files);
   const violations: Violation[] = [];
@@ -40,7 +43,7 @@ export function onlyEntriesAreBarrels(files: FileSet): Violation[] {
     const passedOn = exported.filter(({ reExport }) => reExport);
     const everything = passedOn.some(({ name }) => name === '*');
     if (everything || (passedOn.length > 0 && passedOn.length === exported.length)) {
-      violations.push({ path, message: "only passes on other files' exports" });
+      violations.push({ path, message: "only re-exports other files" });
     }
   }
   return violations;
@@ -67,7 +70,7 @@ const impureNames = new Set([
   'require',
 ]);
 
-/** Time, randomness and effects come into a pure room as arguments, never from around it. */
+/** Pure code must receive time, randomness and effects as arguments, never through globals. */
 export function pureRoomsArePure(files: FileSet): Violation[] {
   const violations: Violation[] = [];
   for (const [path, text] of files) {
@@ -79,7 +82,7 @@ export function pureRoomsArePure(files: FileSet): Violation[] {
       const name = impurity(node);
       if (name && !declared.has(name)) {
         const line = source.getLineAndCharacterOfPosition(node.getStart()).line + 1;
-        violations.push({ path, message: `line ${line} uses ${name} in a pure room` });
+        violations.push({ path, message: `line ${line} uses ${name} in a pure directory` });
       }
       ts.forEachChild(node, visit);
     };
@@ -88,7 +91,7 @@ export function pureRoomsArePure(files: FileSet): Violation[] {
   return violations;
 }
 
-// A parameter called `process` (a client's) is the file's own, not Node's.
+// Returns locally declared names, so that a parameter called `process` is not mistaken for Node's.
 function declaredNames(source: ts.SourceFile): Set<string> {
   const names = new Set<string>();
   const visit = (node: ts.Node): void => {
@@ -118,7 +121,7 @@ function impurity(node: ts.Node): string | undefined {
   return impureNames.has(node.text) ? node.text : undefined;
 }
 
-// `{ process: 1 }`, `interface Call { process: number }`, and members of classes.
+// Matches member names, as in `{ process: 1 }`, `interface Call { process: number }` and classes.
 function namesAMember(parent: ts.Node, node: ts.Identifier): boolean {
   const member =
     ts.isPropertyAssignment(parent) ||
