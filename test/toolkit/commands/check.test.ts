@@ -1,4 +1,4 @@
-/** bisim check, simulate, graph and fetch as a user meets them: the built command line. */
+/** Tests bisim check, simulate, graph and fetch through the built command line. */
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -54,22 +54,22 @@ const run = (...args: string[]): Promise<CliResult> => toy.run(args, jar);
 const model = 'specs/MCBad.tla';
 const good = 'specs/MCRegister.cfg';
 
-/** Its JVM, and the shell that looks after that one. */
+/** Lists this project's TLC processes and their watchdog shells. */
 async function processesLeft(): Promise<readonly string[]> {
   const { stdout } = await promisify(execFile)('ps', ['-eo', 'args']);
   const mine = stdout.split('\n').filter((line) => line.includes(toy.root));
   return mine.filter((line) => /tlc2|bisim-watchdog/.test(line));
 }
 
-/** What a run must not leave: files of its own, processes of its own. */
+/** Checks that a run has left no temporary files or processes. */
 async function expectNothingLeft(): Promise<void> {
   expect(readdirSync(toy.temporary)).toEqual([]);
-  // The shell hears from the run that it is over, and then ends.
+  // The watchdog exits only after it learns that the run is over, so poll.
   await expect.poll(processesLeft, { timeout: 20_000 }).toEqual([]);
 }
 
 describe.skipIf(!hasJava)('bisim check', () => {
-  it('prints one object for several cfgs: the worst first, and all of them', async () => {
+  it('prints one JSON object for several cfgs, with the worst result on top and every run listed', async () => {
     const { exitCode, stdout } = await run(
       ...['check', model, '--config', good, '--config', 'specs/Bad.cfg', '--json'],
       ...['--save', 'kept'],
@@ -89,20 +89,20 @@ describe.skipIf(!hasJava)('bisim check', () => {
     expect(report.runs?.[0]?.saved).toEqual([]);
     const [itf, lines] = report.saved!.map((path) => readFileSync(join(toy.root, path), 'utf8'));
     expect(writeItf(readNdjsonTrace(lines!))).toBe(writeItf(readItf(itf!)));
-    // The code does what the counterexample does: the model is what is wrong here.
+    // The code can follow the counterexample, so the fault lies in the model.
     const replay = await run('replay', 'test/register.ts', '--trace', report.saved![0]!, '--json');
     expect([replay.exitCode, replay.stderr]).toEqual([0, '']);
     expect(JSON.parse(replay.stdout)).toMatchObject({ verdict: 'ok' });
   });
 
-  it('tells the verdict, the coverage and what each step changed', async () => {
+  it('reports the verdict, the coverage and what each step changed', async () => {
     const { exitCode, stdout, stderr } = await run('check', model, '--config', 'specs/Bad.cfg');
     expect([exitCode, stderr]).toEqual([1, expect.stringMatching(/Bad/)]);
     expect(stdout).toMatch(/Apply\(c = "c1"\)[^]*value = "c1" \(was "none"\)/);
     expect(stdout).toMatch(/not taken before that: Answer/);
   });
 
-  it('takes a verdict from the cache, and repeats it when told to', async () => {
+  it('takes a verdict from the cache, unless --no-cache is given', async () => {
     const cached = async (...more: string[]): Promise<boolean> => {
       const { stdout } = await run('check', model, '--config', good, '--json', ...more);
       return (JSON.parse(stdout) as CheckReport).cached;
@@ -114,10 +114,10 @@ describe.skipIf(!hasJava)('bisim check', () => {
     ]);
   });
 
-  it('leaves no JVM for long when it is killed outright', async () => {
+  it('leaves no JVM running after a SIGKILL', async () => {
     const child = toy.start(['check', 'specs/Endless.tla', '--no-cache'], jar);
     const end = ended(child);
-    // The first report comes seconds into the search: the JVM is there.
+    // The first progress report comes seconds into the search, so the JVM is running by then.
     await once(child.stderr!, 'data');
     child.kill('SIGKILL');
     await end;
@@ -125,7 +125,7 @@ describe.skipIf(!hasJava)('bisim check', () => {
     await expectNothingLeft();
   });
 
-  it('takes a cfg whose name begins with a dash, and ends it in its time', async () => {
+  it('accepts a cfg whose name begins with a dash, and stops at the timeout', async () => {
     const args = ['check', 'specs/Endless.tla', '--config', './-x.cfg', '--timeout', '2'];
     expect((await run(...args)).exitCode).toBe(4);
     await expectNothingLeft();
@@ -133,7 +133,7 @@ describe.skipIf(!hasJava)('bisim check', () => {
 });
 
 describe.skipIf(!hasJava)('bisim graph', () => {
-  it('writes all states and edges in every form', async () => {
+  it('writes all states and edges in every format', async () => {
     const flags = ['--config', good, '--out', 'graph.bisim', '--json'];
     const { exitCode, stdout } = await run('graph', model, ...flags);
     const { summary } = graphReportSchema.parse(JSON.parse(stdout));
@@ -153,7 +153,7 @@ describe.skipIf(!hasJava)('bisim graph', () => {
     expect([lines.length - edges.length, edges.length]).toEqual([22, 44]);
   });
 
-  it('draws a quotient too, and says that no code can be held to it', async () => {
+  it('also builds a quotient graph, and warns that code cannot be checked against it', async () => {
     const { exitCode, stdout } = await run('graph', model, '--config', 'specs/Symmetric.cfg');
     expect([exitCode, stdout]).toEqual([
       0,
@@ -188,7 +188,7 @@ describe('bisim fetch', () => {
     expect([exitCode, report.source, report.sha256.length]).toEqual([0, 'environment', 64]);
   });
 
-  it('refuses a file that is no TLC, with both hashes', async () => {
+  it('refuses a file that is not the TLC jar, and shows both hashes', async () => {
     writeFileSync(join(toy.root, 'fake.jar'), 'no jar');
     const { exitCode, stderr } = await run('fetch', '--jar', 'fake.jar');
     expect([exitCode, stderr.match(/SHA-256/g)?.length]).toEqual([3, 2]);
@@ -196,8 +196,8 @@ describe('bisim fetch', () => {
   });
 });
 
-/** What stands for every verb that takes a file is in badInput.test.ts. */
-describe('flags that do not go together', () => {
+/** badInput.test.ts has the cases that apply to every command that takes a file. */
+describe('incompatible flags', () => {
   const check = (flags: Partial<CheckFlags>): Promise<unknown> =>
     runCheck(
       model,
@@ -225,7 +225,7 @@ describe('flags that do not go together', () => {
     await expect(check(flags)).rejects.toBeInstanceOf(UsageError);
   });
 
-  it('are refused on the command line in the same words', async () => {
+  it('are refused on the command line too, with a next step', async () => {
     const { exitCode, stdout, stderr } = await run('check', model, '--checkpoint', '3');
     expect([exitCode, stdout]).toEqual([2, '']);
     expect(stderr).toMatch(/needs a folder[^]*\nnext: /);
@@ -240,7 +240,7 @@ describe('flags that do not go together', () => {
     expect(parse).toThrow(UsageError);
   });
 
-  it('names the folder of checkpoints that is none', async () => {
+  it('refuses a checkpoint folder that is a file', async () => {
     writeFileSync(join(toy.root, 'file'), '');
     const refused = check({ checkpoint: 1, recover: 'file' });
     await expect(refused).rejects.toMatchObject({ code: 'no-folder' });

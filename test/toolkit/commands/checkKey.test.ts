@@ -1,4 +1,4 @@
-/** What a kept verdict depends on: each is changed once, and the verdict must not be found again. */
+/** Changes each input of a cached verdict in turn, and checks that the cache key changes. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -39,7 +39,7 @@ function keys(change: Partial<typeof before>, o = options, j = jar, root = 'Top'
   return [checkKey(model, j, o), searchKey(model, j)];
 }
 
-it('keeps a verdict under all that decides it', () => {
+it('includes every input that affects the verdict in the cache key', () => {
   const first = keys({});
   expect(keys({})).toEqual(first);
   const other = [

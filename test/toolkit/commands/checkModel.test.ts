@@ -1,4 +1,4 @@
-/** What bisim check says of each thing that can be wrong with a model. */
+/** Tests how bisim check reports each kind of problem with a model. */
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -69,7 +69,7 @@ describe.skipIf(!hasJava)('checkModel', () => {
     expect(checkReportSchema.safeParse({ schema: 'bisim.check.1', ...run }).error).toBeUndefined();
   });
 
-  it('names the place where a spec does not parse', async () => {
+  it('reports the location of a parse error', async () => {
     const parse = await check(
       written('Broken', 'VARIABLE x\nInit == x = (', 'INIT Init\nNEXT Init\n'),
     );
@@ -97,7 +97,7 @@ describe.skipIf(!hasJava)('checkModel', () => {
     expect(result.tlc.expressions.length).toBeGreaterThan(3);
   });
 
-  it('goes on after a violation to the other invariants, each with its own behaviour', async () => {
+  it('continues after a violation, and gives a counterexample for each violated invariant', async () => {
     const files = written('Grid', grid, `${gridCfg}INVARIANTS First Second\n`);
     const { tlc, property, distinct, trace } = await check(files, { continueAfter: true });
     expect([property, distinct, trace.length]).toEqual(['First', 16, 3]);
@@ -112,7 +112,7 @@ describe.skipIf(!hasJava)('checkModel', () => {
     expect(result.tlc.command).toContain('-XX:+UseParallelGC');
   });
 
-  it('searches depth first, and at random, and says that this is not everything', async () => {
+  it('searches depth first and at random, and notes that this is not exhaustive', async () => {
     const files = written('Grid', grid, `${gridCfg}INVARIANT First\n`);
     const deep = await check(files, { mode: { dfid: 5 } });
     expect([deep.verdict, deep.property]).toEqual(['violation', 'First']);
@@ -125,7 +125,7 @@ describe.skipIf(!hasJava)('checkModel', () => {
     ]);
   });
 
-  it('lets options overrule the cfg: deadlock and liveness', async () => {
+  it('lets the deadlock and liveness options override the cfg', async () => {
     const stop = kinds('SPECIFICATION StopSpec\nPROPERTY ReachProp');
     const none = await check(stop, { deadlock: false, liveness: 'off' });
     expect(none.verdict).toBe('ok');
@@ -134,7 +134,7 @@ describe.skipIf(!hasJava)('checkModel', () => {
     expect((await check(asked, { deadlock: true })).kind).toBe('deadlock');
   });
 
-  it('keeps finished verdicts with their counterexamples, and only while nothing has changed', async () => {
+  it('caches finished verdicts with their counterexamples until an input changes', async () => {
     const cache = new Cache({ folder: join(folder, 'cache') });
     const files = kinds('SPECIFICATION Spec\nINVARIANT BelowInv');
     const first = await check(files, { cache });
@@ -146,7 +146,7 @@ describe.skipIf(!hasJava)('checkModel', () => {
     expect((await check(files, { cache, deadlock: false })).cached).toBe(false);
   });
 
-  it('never keeps what a limit cut short', async () => {
+  it('never caches a search that hit a limit', async () => {
     const cache = new Cache({ folder: join(folder, 'limits') });
     const files = filesOf(join(specs, 'Endless.tla'), 'INIT Init\nNEXT Next\n');
     for (const _time of [1, 2]) {
@@ -171,7 +171,7 @@ describe.skipIf(!hasJava)('checkModel', () => {
     await expect(check(files)).rejects.toMatchObject({ code, next: expect.any(String) });
   });
 
-  it('takes the ASSUMEs of a module without variables for what is checked, also under an empty cfg', async () => {
+  it('checks the ASSUMEs of a module without variables, even with an empty cfg', async () => {
     const sums = (name: string, sum: number): SpecFiles =>
       written(name, `EXTENDS Naturals\nASSUME 1 + 1 = ${sum}`, '');
     const right = await check(sums('Right', 2));
@@ -182,7 +182,7 @@ describe.skipIf(!hasJava)('checkModel', () => {
     expect([nothing.verdict, nothing.kind]).toEqual(['violation', 'empty']);
   });
 
-  it('takes model values that the cfg alone uses, and finds the place of an error among them', async () => {
+  it('accepts model values that only the cfg uses, and locates an error that involves them', async () => {
     const text =
       'CONSTANT Server\nVARIABLE voted\nInit == voted = {}\n' +
       "Vote(s) == voted' = voted \\union {s}\nNext == \\E s \\in Server : Vote(s)\n" +
@@ -194,7 +194,7 @@ describe.skipIf(!hasJava)('checkModel', () => {
     expect([verdict, tlc.location?.line]).toEqual(['error', 7]);
   });
 
-  it('warns of values for constants that the spec lacks, of which TLC takes no notice', async () => {
+  it('warns about cfg constants that the spec lacks, which TLC ignores', async () => {
     const text = "CONSTANT N\nVARIABLE x\nInit == x = N\nNext == x' = N";
     const cfg = 'CONSTANTS N = 1\nZork = 4\nINIT Init\nNEXT Next\n';
     expect(await check(written('Zorkless', text, cfg))).toMatchObject({
@@ -203,7 +203,7 @@ describe.skipIf(!hasJava)('checkModel', () => {
     });
   });
 
-  it('names the property of which a part is violated, where TLC says a place alone', async () => {
+  it('names the violated property when TLC reports only the location of one conjunct', async () => {
     const text =
       "EXTENDS Naturals\nVARIABLE x\nInit == x = 0\nNext == x' = 1 - x\n" +
       "Grows == x = 0 /\\ [][x' > x]_x";
@@ -212,14 +212,14 @@ describe.skipIf(!hasJava)('checkModel', () => {
     expect([kind, property]).toEqual(['action-property', 'Grows']);
   });
 
-  it('takes an infix operator for a constant', async () => {
+  it('accepts an infix operator as a constant', async () => {
     const text =
       'EXTENDS Naturals\nCONSTANT _|_\nVARIABLE x\nPlus(a, b) == a + b\nInit == x = 5 | 4';
     const cfg = 'CONSTANT | <- Plus\nINIT Init\nNEXT Next\n';
     expect((await check(written('Infix', `${text}\nNext == x' = x`, cfg))).verdict).toBe('ok');
   });
 
-  it('runs no class file beside a spec unless told to', async () => {
+  it('runs no class file next to a spec unless overrides are allowed', async () => {
     const files = kinds('SPECIFICATION Spec\nCHECK_DEADLOCK FALSE');
     expect((await check(files)).tlc.command.join(' ')).not.toMatch(/-cp \S*specs/);
     const allowed = await check(files, { allowOverrides: true });
@@ -233,7 +233,7 @@ describe.skipIf(!hasJava)('checkModel', () => {
 describe('openCheckpoints', () => {
   const key = 'a'.repeat(64);
 
-  it('needs a checkpoint to go on from, unless it may begin one', async () => {
+  it('requires a checkpoint to resume from, unless checkpointing is enabled', async () => {
     const at = join(folder, 'begun');
     await expect(openCheckpoints({ folder: at, minutes: undefined, key })).rejects.toMatchObject({
       code: 'no-checkpoint',
@@ -246,7 +246,7 @@ describe('openCheckpoints', () => {
     await begun.release();
   });
 
-  it('goes on from the newest checkpoint of the same search alone, and removes it at the end', async () => {
+  it('resumes only from the newest checkpoint of the same search, and removes it at the end', async () => {
     const at = join(folder, 'made');
     const begun = await openCheckpoints({ folder: at, minutes: 5, key });
     for (const [run, file] of [

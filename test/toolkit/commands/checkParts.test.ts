@@ -1,4 +1,7 @@
-/** The parts of bisim check that need no Java: progress, estimates, flags, versions, the watchdog. */
+/**
+ * Tests the parts of bisim check that need no Java: progress, estimates, flags, exit codes, TLC's
+ * output and the watchdog.
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
@@ -26,7 +29,7 @@ const sample = (at: number, queue: number, more: Partial<Sample> = {}): Sample =
   ...more,
 });
 
-describe('the estimate', () => {
+describe('the time estimate', () => {
   it.each([
     [[], 'no estimate yet'],
     [[sample(60, 100)], 'no estimate yet'],
@@ -38,7 +41,7 @@ describe('the estimate', () => {
     expect(estimate(samples)).toBe(said);
   });
 
-  it('stands beside depth, states, speed and queue', () => {
+  it('is shown next to depth, states, speed and queue length', () => {
     expect(progressText([sample(60, 400), sample(120, 300)], 130)).toBe(
       'depth 9, 12,000 distinct, 1,000 states/s, 300 on the queue, about 3 min left, 2 min',
     );
@@ -46,7 +49,7 @@ describe('the estimate', () => {
     expect([duration(5), duration(500), duration(50_000)]).toEqual(['5 s', '8 min', '13.9 h']);
   });
 
-  it('is a line of its own where there is no terminal', () => {
+  it('is printed on its own line when the output is not a terminal', () => {
     const said: string[] = [];
     const sink = { write: (text: string) => said.push(text) };
     const progress = checksProgress({ sink, environment: {}, total: 1, now: () => 0 });
@@ -59,14 +62,14 @@ describe('the estimate', () => {
 });
 
 describe('flags', () => {
-  it('reads what a simulation is', () => {
+  it('parses simulation settings', () => {
     expect(parseSimulate('num=5,seed=9')).toEqual({ num: 5, depth: 100, seed: 9 });
     for (const wrong of ['num=0', 'num=x', 'deep=3', 'seed=99999999999', 'num']) {
       expect(() => parseSimulate(wrong)).toThrow();
     }
   });
 
-  it('reads workers and hosts, and nothing that Java could take for an option', () => {
+  it('parses workers and hosts, and rejects anything that Java could mistake for an option', () => {
     expect([parseWorkers('auto'), parseWorkers('8')]).toEqual(['auto', 8]);
     expect(() => parseWorkers('-1')).toThrow();
     expect([requireHost('build-3.lan'), requireHost('::1')]).toEqual(['build-3.lan', '::1']);
@@ -102,7 +105,7 @@ function read(messages: readonly [code: number, severity: number, text: string][
   return reader.finish(0);
 }
 
-describe('what TLC says', () => {
+describe('parsing TLC output', () => {
   it('keeps the first behaviour of each property, and counts the others', () => {
     const violated = (name: string, x: number): [number, number, string][] => [
       [2110, 1, `Invariant ${name} is violated.`],
@@ -131,7 +134,7 @@ describe('what TLC says', () => {
     ]);
   });
 
-  it('takes a finished server for a success only when its queue is empty', () => {
+  it('treats a finished server as successful only if its queue is empty', () => {
     const stats = (left: number): [number, number, string] => [
       2199,
       0,
@@ -142,7 +145,7 @@ describe('what TLC says', () => {
     expect(read([stats(0)]).verdict).toBe('error');
   });
 
-  it('drops where TLC threw', () => {
+  it('strips the Java stack trace from an error', () => {
     const { message } = read([
       [1000, 1, 'It was a StackOverflowError\n\tat tlc2.Tool(Tool.java:1)'],
     ]);
@@ -158,7 +161,10 @@ describe.skipIf(process.platform === 'win32')('the watchdog', () => {
   afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
   const module = new URL('../../../dist/conformance/tlc/watchdog.js', import.meta.url).href;
-  /** Stands for bisim: starts a child of its own group, watches it, says its id, and waits. */
+  /**
+   * A stand-in for bisim. It starts a child in its own process group, registers it with the
+   * watchdog, prints its pid and waits.
+   */
   const script = `import { spawn } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { watch } from '${module}';
@@ -168,7 +174,7 @@ watch(child.pid, process.argv[1]);
 console.log(child.pid);
 setInterval(() => {}, 1000);`;
 
-  it('ends the group and removes the folder once its bisim was killed', async () => {
+  it('kills the process group and removes the folder after bisim is killed', async () => {
     const made = join(folder, 'run');
     const bisim = spawn(process.execPath, ['--input-type=module', '-e', script, made]);
     const [chunk] = (await once(bisim.stdout, 'data')) as [Buffer];
@@ -185,7 +191,7 @@ setInterval(() => {}, 1000);`;
     await expect.poll(alive, { timeout: 10_000 }).toBe(false);
   });
 
-  it('touches nothing where the run ended in order', async () => {
+  it('does nothing if the run ends normally', async () => {
     const child = spawn('sleep', ['60'], { detached: true, stdio: 'ignore' });
     const kept = mkdtempSync(join(folder, 'kept-'));
     watch(child.pid, kept)();

@@ -1,4 +1,4 @@
-/** What of a spec is reached: the arithmetic on a small graph, and the verb's refusals. */
+/** Tests spec coverage: the counts on a small graph, and the command's usage errors. */
 import { describe, expect, it } from 'vitest';
 import { GraphSystem } from '../../../conformance/system/graphSystem.ts';
 import { GraphMatch, runOf, seenSteps } from '../../../conformance/validate/graphTrace.ts';
@@ -13,8 +13,8 @@ const graph = votingGraph();
 const actions = Object.keys(parameterNames);
 const [tour] = [...edgeTours(graph, { maxLength: 12 })];
 
-describe('what was reached', () => {
-  it('is everything where every edge was taken', () => {
+describe('spec coverage', () => {
+  it('is complete if every edge was taken', () => {
     const taken = new Uint8Array(graph.edgeCount).fill(1);
     const all = reachedOf(graph, taken, { actions, ignored: [], recorded: new Map() });
     expect(all).toMatchObject({ statesReached: graph.nodeCount, reached: graph.edgeCount });
@@ -37,7 +37,7 @@ describe('what was reached', () => {
     expect(seen.actions.find(({ action }) => action === 'Forget')?.recorded).toBe(3);
   });
 
-  it('is found by the states of a trace, with or without labels, up to where it strays', () => {
+  it('follows the states of a trace, with or without labels, until it diverges', () => {
     const trace = traceOf(graph, tour!);
     const system = new GraphSystem(graph, parameterNames);
     const rules = { hidden: [], silent: [], silentMax: 2, composed: {}, optional: [] };
@@ -71,7 +71,7 @@ describe('bisim coverage', () => {
   };
   const flags: CoverageFlags = { seed: 1, parallel: 1, cache: true };
 
-  it('refuses no binding at all, traces of several, and modes without a graph', async () => {
+  it('refuses a missing binding, traces with several bindings, and modes without a graph', async () => {
     const codes = await Promise.all(
       [
         runCoverage([], flags, around),

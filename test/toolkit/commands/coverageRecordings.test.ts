@@ -1,4 +1,7 @@
-/** Recordings of events as edges of the state graph: what implementation traces cover of a spec. */
+/**
+ * Tests mapping recorded events to edges of the state graph, which shows how much of a spec the
+ * implementation's traces cover.
+ */
 import { describe, expect, it } from 'vitest';
 import { stateOf } from '../../../conformance/graph/graph.ts';
 import { edgeTours, type Path } from '../../../conformance/graph/tour.ts';
@@ -17,7 +20,9 @@ const tourEdges = [...tour.edges];
 const names: Readonly<Record<string, readonly string[]>> = parameterNames;
 const plain: TraceRules = { hidden: [], silent: [], silentMax: 2, composed: {}, optional: [] };
 
-/** An event as the recorder writes it: the action, its arguments, the variables that changed. */
+/**
+ * Builds an event as the recorder writes it: the action, its arguments and the changed variables.
+ */
 function eventOf(edge: number, before: number, line: number): RecordedEvent {
   const { action, args } = graph.labels[graph.edgeLabel[edge]!]!;
   const [old, now] = [stateOf(graph, before), stateOf(graph, graph.edgeTarget[edge]!)];
@@ -48,13 +53,13 @@ function followed(all: readonly RecordedEvent[], rules: Partial<TraceRules> = {}
 const end = { edges: tourEdges, followed: events.length };
 
 describe('a recording on the state graph', () => {
-  it('takes the edges that it recorded, also without arguments or names of actions', () => {
+  it('follows the recorded edges, even without arguments or action names', () => {
     expect(followed(events)).toEqual(end);
     expect(followed(events.map((event) => ({ ...event, args: [] })))).toEqual(end);
     expect(followed(events.map((event) => ({ ...event, actions: [], args: [] })))).toEqual(end);
   });
 
-  it('stays where it stutters, and ends where the graph does not go on', () => {
+  it('stays in its state on a stuttering step, and stops where no edge matches', () => {
     const rest = { ...events[0]!, actions: ['stutter'], args: [], changed: new Map() };
     expect(followed([rest, ...events])).toEqual({ ...end, followed: events.length + 1 });
     const wrong = { kind: 'is', value: 'nothing of the kind' } as const;
@@ -71,7 +76,7 @@ describe('a recording on the state graph', () => {
     expect(followed([sized(2)]).followed).toBe(0);
   });
 
-  it('takes silent steps between events, and several for a composed one', () => {
+  it('takes silent steps between events, and several steps for a composed event', () => {
     const unsaid = events.filter(({ actions }) => actions[0] !== 'Propose');
     const quiet = { silent: ['Propose'], silentMax: 2, hidden: ['msgs'] };
     const found = followed(unsaid, quiet);
@@ -95,7 +100,7 @@ describe('a recording on the state graph', () => {
     expect(followed(named).followed).toBe(0);
   });
 
-  it('understands changes of parts as the spec would', () => {
+  it('applies partial updates as the spec would', () => {
     const proposed = (bal: number) => ({ type: 'propose', bal });
     const event = (action: string, arg: object, changed: Record<string, RecordedChange>) => ({
       ...events[0]!,

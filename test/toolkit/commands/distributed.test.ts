@@ -1,4 +1,6 @@
-/** A search by TLC's server and its workers, one of which is killed in the middle. */
+/**
+ * Tests a distributed search by TLC's server and workers, including a worker that is killed midway.
+ */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -59,7 +61,7 @@ function search(cfgText: string, onNews: (text: string) => void = () => {}): Pro
   );
 }
 
-/** A run that said nothing. */
+/** The result of a run that produced no output. */
 const notFound: TlcResult = {
   ...new TlcReader().finish(0),
   ...{ jar: '', seconds: 0, exitCode: 0, command: [], traceFiles: [] },
@@ -74,7 +76,7 @@ function workers(): number[] {
 }
 
 describe.skipIf(!hasJava)('a distributed search', () => {
-  it('finds every state though one of two workers is killed while it works', async () => {
+  it('finds every state although one of two workers is killed', async () => {
     let killed = 0;
     const news: string[] = [];
     const result = await search('CONSTANT N = 24\nCHECK_DEADLOCK FALSE', (text) => {
@@ -90,8 +92,8 @@ describe.skipIf(!hasJava)('a distributed search', () => {
     expect([workers(), readdirSync(folder).sort()]).toEqual([[], ['Cube.cfg', 'Cube.tla']]);
   });
 
-  // TLC's server shows the last two states alone: the way to them is searched for.
-  it('names what is violated and shows the behaviour from its first state', async () => {
+  // TLC's server shows only the last two states, so bisim searches for the path to them.
+  it('names the violated property and shows the behaviour from its initial state', async () => {
     const news: string[] = [];
     const result = await search('CONSTANT N = 5\nINVARIANT NearInv', (text) => news.push(text));
     expect(news.join('\n')).toMatch(/^listening on port \d+ of all addresses/m);
@@ -109,7 +111,7 @@ describe.skipIf(!hasJava)('a distributed search', () => {
     ]);
   });
 
-  it('names it also where the way to it takes too long to find', async () => {
+  it('names the violated property even if finding the full trace takes too long', async () => {
     const cfgText = 'SPECIFICATION Spec\nCONSTANT N = 99\nINVARIANT EndInv\n';
     const state = { b: '99', c: '99' };
     const found: TlcResult = {
@@ -136,7 +138,7 @@ describe.skipIf(!hasJava)('a distributed search', () => {
     ]);
   });
 
-  it('checks what the server passes over: ASSUME here, PROPERTIES not at all', async () => {
+  it('checks ASSUME locally and refuses PROPERTIES, both of which the server ignores', async () => {
     expect((await search('CONSTANT N = 100')).kind).toBe('assume');
     await expect(search('CONSTANT N = 2\nPROPERTY Live')).rejects.toMatchObject({
       code: 'distributed-properties',

@@ -1,4 +1,4 @@
-/** `bisim explain` and `bisim schema`: results of verbs in words, and their schemas. */
+/** Tests `bisim explain`, which describes a saved result in words, and `bisim schema`. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -67,7 +67,7 @@ const run: CheckRun = {
 };
 
 describe('bisim explain', () => {
-  it('tells of a counterexample: each step, what it changed, and how to see it again', async () => {
+  it('describes a counterexample: each step, its changes, and how to reproduce it', async () => {
     expect(await explain({ ...run, schema: 'bisim.check.1' })).toMatchInlineSnapshot(`
       "check: it does not conform (12 states in 1 model)
 
@@ -83,7 +83,7 @@ describe('bisim explain', () => {
     `);
   });
 
-  it('tells where a replay and its model part', async () => {
+  it('describes where a replay diverges from its model', async () => {
     const text = await explain({
       ...{ schema: 'bisim.replay.1', verdict: 'violation', reason: null, binding: 'test/b.ts' },
       ...{ subject: 'pure', model: 'M.cfg', mode: 'edges', seed: 1, shard: null, source: 'tlc' },
@@ -107,7 +107,7 @@ describe('bisim explain', () => {
     expect(text).toMatch(/next: The check edges missed an injected fault: a lost update\./);
   });
 
-  it('tells why a recorded run was rejected', async () => {
+  it('describes why a recorded run was rejected', async () => {
     const event = { file: 'a.ndjson', line: 7, actions: ['Commit'], args: { rm: '"r1"' } };
     const text = await explain({
       ...{ schema: 'bisim.validate.1', verdict: 'violation', exitCode: 1, spec: 'T.tla' },
@@ -136,7 +136,7 @@ describe('bisim explain', () => {
     expect(text).toContain('again: bisim validate BINDING a.ndjson --config T.cfg');
   });
 
-  it('tells what a verb lacked that could not work', async () => {
+  it('describes the missing prerequisite of a command that could not run', async () => {
     const report = { schema: 'bisim.error.1', verb: 'check', verdict: 'error', exitCode: 3 };
     const text = await explain({ ...report, message: 'there is no Java', next: 'Install one.' });
     expect(text).toMatch(
@@ -144,7 +144,7 @@ describe('bisim explain', () => {
     );
   });
 
-  it('says that all is well where it is', async () => {
+  it('reports success for a passing result', async () => {
     const text = await explain({ ...run, schema: 'bisim.check.1', verdict: 'ok', trace: [] });
     expect(text).toMatch(/^check: it conforms \(12 states in 1 model\)/);
     expect(text).not.toContain('again:');
@@ -156,12 +156,12 @@ describe('bisim explain', () => {
 
   for (const [title, result, message] of [
     ['an empty file', '', /is empty \(Pass the saved JSON/],
-    ['what is no JSON', '{"a"', /is not one JSON object: /],
-    ['JSON of something else', { a: 1 }, /is not a bisim result/],
+    ['invalid JSON', '{"a"', /is not one JSON object: /],
+    ['unrelated JSON', { a: 1 }, /is not a bisim result/],
     ['null', 'null', /is not a bisim result/],
     ['a trace', { vars: [], states: [] }, /is a trace, .*\(Replay a trace: bisim replay/],
     [
-      'a schema of nobody',
+      'an unknown schema',
       { schema: 'bisim.__proto__.1' },
       /unsupported schema "bisim\.__proto__\.1"/,
     ],
@@ -177,7 +177,7 @@ describe('bisim explain', () => {
     });
   }
 
-  it('refuses a file that is not there, and a folder', async () => {
+  it('refuses a missing file and a folder', async () => {
     await expect(runExplain('none.json', { cwd: folder })).rejects.toThrow(/there is no result/);
     await expect(runExplain('.', { cwd: folder })).rejects.toThrow(/a folder or device/);
   });
@@ -185,7 +185,7 @@ describe('bisim explain', () => {
 
 describe('bisim schema', () => {
   for (const verb of reportingCommands) {
-    it(`publishes that of ${verb}, under its name and a version`, async () => {
+    it(`publishes the schema of ${verb}, with its name and a version`, async () => {
       const { text } = await runSchema(verb, false);
       const { properties } = JSON.parse(text) as { properties: { schema: { const: string } } };
       expect(properties.schema.const).toMatch(new RegExp(`^bisim\\.${verb}\\.\\d+$`));
@@ -195,12 +195,12 @@ describe('bisim schema', () => {
     });
   }
 
-  it('publishes that of verify where no verb is named, and lists them', async () => {
+  it('defaults to the schema of verify, and can list all schemas', async () => {
     expect((await runSchema(undefined, false)).text).toContain('bisim.verify.1');
     expect((await runSchema(undefined, true)).text.split('\n')).toContain('replay');
   });
 
-  it('refuses a verb that has none', async () => {
+  it('refuses a name that has no schema', async () => {
     await expect(runSchema('toString', false)).rejects.toThrow(/unknown schema "toString"/);
   });
 });

@@ -1,4 +1,5 @@
-// What newcomers meet first: init, doctor, completion, through the built command line.
+// Tests the commands that a new user runs first (init, doctor and completion) through the built
+// command line.
 import { spawnSync } from 'node:child_process';
 import {
   existsSync,
@@ -51,7 +52,7 @@ function fresh(name: string): string {
 }
 
 describe('init', () => {
-  it('writes a whole project into a new folder, with a package.json and what to do next', () => {
+  it('writes a complete project with a package.json into a new folder, and prints the next steps', () => {
     const { exit, out } = bisim(fresh('a'), ['init', 'my protocol', '--json']);
     const report = JSON.parse(out) as { written: string[]; next: string[] };
     expect(exit).toBe(0);
@@ -82,7 +83,7 @@ describe('init', () => {
     });
   });
 
-  it('leaves a package.json as it is, and says which commands complete it', () => {
+  it('leaves an existing package.json unchanged, and prints the commands that complete it', () => {
     const at = fresh('b');
     const manifest = '{"name":"mine","scripts":{"test":"mocha"},"devDependencies":{"bisim":"*"}}';
     writeFileSync(join(at, 'package.json'), manifest);
@@ -94,7 +95,7 @@ describe('init', () => {
     expect(out).not.toContain('scripts.test');
   });
 
-  it('writes nothing at all where any of its files is in the way', () => {
+  it('writes nothing if any of its files already exists', () => {
     const at = fresh('c');
     mkdirSync(join(at, 'specs'));
     writeFileSync(join(at, 'specs/Lock.tla'), 'mine');
@@ -107,7 +108,7 @@ describe('init', () => {
     expect(readFileSync(join(at, 'specs/Lock.tla'), 'utf8')).toBe('mine');
   });
 
-  it('keeps the configuration that a project has, and says what to see to in it', () => {
+  it('keeps existing configuration files, and explains what to add to them', () => {
     const at = fresh('kept');
     writeFileSync(join(at, 'tsconfig.json'), '{}');
     writeFileSync(join(at, 'vite.config.ts'), 'export default {};');
@@ -124,7 +125,7 @@ describe('init', () => {
     [undefined, true],
     ['file:../bisim.tgz', true],
     ['file:bisim.tgz', false],
-  ])('adds its own tarball to a project whose bisim is %s: %s', (source, isAdded) => {
+  ])('decides whether to add its own tarball if the bisim dependency is %s: %s', (source, isAdded) => {
     const at = mkdtempSync(join(folder, 'existing-'));
     writeFileSync(join(at, 'package.json'), JSON.stringify({ devDependencies: { bisim: source } }));
     const { out } = bisim(at, ['init']);
@@ -152,7 +153,7 @@ describe('init', () => {
 describe('doctor', () => {
   const report = (out: string) => doctorReportSchema.parse(JSON.parse(out));
   const state = (out: string, name: string) =>
-    report(out).findings.find((one) => one.name === name)?.state;
+    report(out).findings.find((finding) => finding.name === name)?.state;
 
   it.skipIf(!hasJava)('finds nothing missing here, and no config in an empty folder', () => {
     const { exit, out } = bisim(fresh('e'), ['doctor', '--json']);
@@ -161,7 +162,7 @@ describe('doctor', () => {
     expect(state(out, 'config')).toBe('absent');
   });
 
-  it.skipIf(!hasJava)('names the spec that does not parse, and the place', () => {
+  it.skipIf(!hasJava)('names the spec that does not parse, and the location of the error', () => {
     const at = fresh('f');
     expect(bisim(at, ['init', '.']).exit).toBe(0);
     mkdirSync(join(at, 'node_modules'));
@@ -175,7 +176,7 @@ describe('doctor', () => {
     expect(out).toMatch(/WRONG +specs\/Lock\.tla +[^]*Apend/);
   });
 
-  it('says what a machine without Java and without a jar lacks, and how to get it', () => {
+  it('reports missing Java and a missing jar, and how to install them', () => {
     const environment = {
       PATH: '/nowhere',
       JAVA_HOME: '',
@@ -188,14 +189,14 @@ describe('doctor', () => {
     expect(out).toMatch(/MISSING +TLC jar[^]*release: skipped[^]*Download https:/);
   });
 
-  it('says that a cache that is a file cannot be written', () => {
+  it('reports an unwritable cache if the cache path is a file', () => {
     const file = join(folder, 'file-as-cache');
     writeFileSync(file, '');
     const { exit, out } = bisim(folder, ['doctor', '--offline', '--json'], { BISIM_CACHE: file });
     expect([exit, state(out, 'cache')]).toEqual([3, 'missing']);
   });
 
-  it('refuses a Node that is too old, and weighs the machine before the project', () => {
+  it('refuses a Node that is too old, and ranks machine problems above project problems', () => {
     expect(() => nodeVersion('20.18.3')).toThrow('Node 20.18.3 is too old');
     expect(nodeVersion('22.0.0')).toBe('22.0.0');
     const found = (...states: ('ok' | 'absent' | 'missing' | 'wrong' | 'stale')[]) =>
@@ -210,7 +211,7 @@ describe('doctor', () => {
 });
 
 describe('completion', () => {
-  it('completes verbs, flags and values in a real bash', () => {
+  it('completes commands, flags and values in a real bash', () => {
     const at = fresh('i');
     writeFileSync(join(at, 'bisim'), `#!/bin/sh\nexec '${process.execPath}' '${cli}' "$@"\n`, {
       mode: 0o755,
@@ -236,7 +237,7 @@ describe('completion', () => {
     expect(status).toBe(0);
   });
 
-  it('prints a script for each shell, and refuses another', () => {
+  it('prints a script for each supported shell, and refuses others', () => {
     for (const shell of shells) {
       const { exit, out } = bisim(folder, ['completion', shell]);
       expect([exit, out.includes('__complete')]).toEqual([0, true]);

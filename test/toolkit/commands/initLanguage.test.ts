@@ -10,7 +10,7 @@ import { hasJava, presentJar } from '../tlcPresent.ts';
 import { hasToolchain } from '../toolchains.ts';
 import { ToyProject } from '../toyProject.ts';
 
-/** Each lets the holder of the lock ask for it again. */
+/** Each bug lets the holder of the lock request it again. */
 const bugs: Record<Language, readonly [file: string, find: string, replace: string]> = {
   go: ['adapter/lock.go', 'if client == l.holder {', 'if false {'],
   python: ['adapter/lock.py', 'client == self.holder or ', ''],
@@ -46,7 +46,8 @@ describe('init --language', () => {
         const environment = { ...unoptimized, TLA2TOOLS_JAR: (await presentJar()).path };
         const { stdout } = await commandHere(project, ['init', '--language', language]);
         const replay = [...commandWords(/bisim (replay .*)/.exec(stdout)![1]!), '--steps', '200'];
-        // A first build on a busy machine can take longer than an adapter may to start.
+        // Build in advance: on a busy machine, the first build can exceed the adapter's startup
+        // timeout.
         const [program, ...args] = commandWords(adapterExamples[language].command);
         const env = { ...process.env, ...environment };
         if (language === 'go' || language === 'rust')
@@ -63,7 +64,7 @@ describe('init --language', () => {
     );
   }
 
-  it('keeps the go.mod of a project, and writes nothing twice', async () => {
+  it('keeps an existing go.mod, and refuses to run twice', async () => {
     const project = emptyProject();
     project.write({ 'go.mod': 'module mine\n' });
     expect((await commandHere(project, ['init', '--language', 'go'])).exitCode).toBe(0);

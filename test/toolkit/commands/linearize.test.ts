@@ -36,7 +36,7 @@ const stale = { ...put, process: 2, op: 'get', value: null, result: null, invoke
 const lines = (...all: unknown[]): string => all.map((o) => `${JSON.stringify(o)}\n`).join('');
 
 describe('bisim linearize', () => {
-  it('gives the verdict as exit code, and a report that its schema knows', async () => {
+  it('returns the verdict as the exit code, and a report that matches its schema', async () => {
     const good = await run([file('good.jsonl', lines(put))]);
     const bad = await run([file('bad.jsonl', lines(put, stale))]);
 
@@ -57,7 +57,7 @@ describe('bisim linearize', () => {
     expect(page).toContain('bisim linearize bad.jsonl');
   });
 
-  it("takes a user's own model from a file", async () => {
+  it('loads a custom model from a file', async () => {
     const model = `export const model = { name: 'max', operations: ['raise', 'top'], init: 0,
       step: (s, o) => o.op === 'raise' ? Math.max(s, o.value) : o.result === s ? s : undefined };`;
     file('max.ts', model);
@@ -67,7 +67,7 @@ describe('bisim linearize', () => {
     expect(found.exitCode).toBe(1);
   });
 
-  it('holds a history to other models by name', async () => {
+  it('checks a history against other consistency models by name', async () => {
     const levels = { sequential: 0, causal: 0, session: 0 };
     for (const [consistency, exitCode] of Object.entries(levels)) {
       expect((await run(['bad.jsonl'], { consistency })).exitCode, consistency).toBe(exitCode);
@@ -89,24 +89,24 @@ describe('bisim linearize', () => {
   });
 
   it.each([
-    ['a file that is not there', ['none.jsonl'], {}, 'cannot be read'],
-    ['a model that is not there', ['good.jsonl'], { model: 'tree' }, 'unknown model tree'],
+    ['a missing file', ['none.jsonl'], {}, 'cannot be read'],
+    ['an unknown model', ['good.jsonl'], { model: 'tree' }, 'unknown model tree'],
     [
-      'a consistency that is not there',
+      'an unknown consistency model',
       ['good.jsonl'],
       { consistency: 'x' },
       'unknown consistency',
     ],
-    ['a limit that is none', ['good.jsonl'], { limit: 'soon' }, 'not a valid duration'],
+    ['an invalid time limit', ['good.jsonl'], { limit: 'soon' }, 'not a valid duration'],
     ['no file at all', [], {}, 'no history file was specified'],
-    ['a model file that exports none', ['good.jsonl'], { model: './bad.ts' }, 'file not found'],
-  ])('refuses %s, and says what to do', async (_what, files, more, message) => {
+    ['a missing model file', ['good.jsonl'], { model: './bad.ts' }, 'file not found'],
+  ])('refuses %s, and suggests a next step', async (_what, files, more, message) => {
     const refused = run(files, more);
     await expect(refused).rejects.toThrow(message);
     await expect(refused).rejects.toMatchObject({ next: expect.any(String) as string });
   });
 
-  it("the timeline tells operations in the words of the user's model", async () => {
+  it("describes operations in the timeline with the custom model's describe function", async () => {
     const path = join(folder, file('told.jsonl', lines(put, stale)));
     const told = { ...kv, describe: ({ op }: Operation) => `${op}, said the model` } as Model;
 
@@ -116,7 +116,7 @@ describe('bisim linearize', () => {
     expect(timeline).toContain('<code>put, said the model</code>');
   });
 
-  it('refuses an empty history and a torn one, unless told to recover', async () => {
+  it('refuses an empty history, and a truncated one unless recovery is requested', async () => {
     await expect(run([file('empty.jsonl', '')])).rejects.toThrow('no operation');
     const failed = file('failed.jsonl', lines({ ...put, status: 'fail' }));
     await expect(run([failed])).rejects.toThrow('every operation failed');
@@ -125,7 +125,7 @@ describe('bisim linearize', () => {
     expect((await run([torn], { recover: true })).exitCode).toBe(0);
   });
 
-  it('ends when it is told to', async () => {
+  it('stops when its signal is aborted', async () => {
     const signal = AbortSignal.abort(new Error('interrupted'));
     await expect(run(['good.jsonl'], { signal })).rejects.toThrow('interrupted');
   });
@@ -134,7 +134,7 @@ describe('bisim linearize', () => {
 describe('histories with a known verdict', () => {
   const names = readdirSync(histories).filter((name) => name.endsWith('.jsonl'));
 
-  it.each(names)('%s, with every idea turned off in turn and under another seed', async (name) => {
+  it.each(names)('%s, with each optimization disabled in turn and with another seed', async (name) => {
     const expected = name.split('-')[0];
     const columns = await readHistoryFile(join(histories, name), { model: kv });
     expect(checkLinearizable(columns, kv, { seed: 99 }).verdict).toBe(expected);
@@ -144,7 +144,7 @@ describe('histories with a known verdict', () => {
   });
 });
 
-describe('the asynchronous form', () => {
+describe('the asynchronous checker', () => {
   const count = 200_000;
   const long = Array.from({ length: count }, (_, at): Operation => {
     const write = at % 2 === 0;
@@ -155,14 +155,14 @@ describe('the asynchronous form', () => {
     };
   });
 
-  it('works in steps, none of which handles more than a part of a large key', () => {
+  it('splits the work on a large key into bounded steps', () => {
     let steps = 0;
     const work = checkingTurns(long, kv, {});
     for (let step = work.next(); step.done !== true; step = work.next()) steps += 1;
     expect(steps).toBeGreaterThan(count / 8192);
   });
 
-  it('lets others run meanwhile, and can be ended by them', async () => {
+  it('yields to the event loop, and can be aborted', async () => {
     const ending = new AbortController();
     setImmediate(() => ending.abort(new Error('enough')));
     const check = checkLinearizableAsync(long, kv, { signal: ending.signal });

@@ -1,4 +1,5 @@
-// PlusCal from the command line: the page of the manual as it is written, and what code need not have.
+// Tests PlusCal from the command line: the manual's page as written, translation, and code that has
+// no program counter.
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -50,7 +51,7 @@ end algorithm; *)
 
 describe.skipIf(!hasJava)('the page on PlusCal', () => {
   it(
-    'works from an empty folder, each command as it is written',
+    'works from an empty folder, with each command as written',
     () => {
       const page = readFileSync(join(repository, 'docs/bisim/pluscal.md'), 'utf8');
       const blocks = [...page.matchAll(/^```sh\n([^]*?)^```/gm)].map(([, text]) => text);
@@ -70,7 +71,7 @@ describe.skipIf(!hasJava)('check --translate', () => {
   const spec = (): string => readFileSync(join(folder, 'Count.tla'), 'utf8');
 
   it(
-    'checks the algorithm as it is, and writes into the file only when asked',
+    'checks the current algorithm, and writes the translation to the file only on request',
     async () => {
       writeFileSync(join(folder, 'Count.tla'), counting(3));
       writeFileSync(join(folder, 'Count.cfg'), 'SPECIFICATION Spec\n');
@@ -107,7 +108,7 @@ describe.skipIf(!hasJava)('check --translate', () => {
     longMs,
   );
 
-  it('gives the cfg what variables without a value need, as the translator does', async () => {
+  it('adds defaultInitValue to the cfg for uninitialized variables, as the translator does', async () => {
     const cfg = join(folder, 'Unset.cfg');
     const text = counting(3)
       .replace('Count', 'Unset')
@@ -129,7 +130,7 @@ describe.skipIf(!hasJava)('check --translate', () => {
     );
   }, 120_000);
 
-  it('tells what the translator refuses, with the place, and what is no PlusCal', async () => {
+  it('reports a translator error with its location, and a module without an algorithm', async () => {
     writeFileSync(
       join(folder, 'Bad.tla'),
       counting(3).replace('Count', 'Bad').replace(' do ', ' '),
@@ -174,7 +175,7 @@ export default defineRunningBinding<{ x: number }>({ ${facts}
     ['running', running, 'tours'],
     ['running', running, 'walk'],
   ])(
-    'conforms where the model ends by moving pc alone: %s',
+    'conforms if the last step of the model changes only pc: %s',
     async (name, binding, mode) => {
       const flags = ['--mode', mode, ...(mode === 'simulation' ? ['--num', '10'] : [])];
       writeFileSync(join(folder, `${name}.ts`), binding);

@@ -55,7 +55,7 @@ describe.skipIf(!hasJava)('bisim prove', () => {
     expect(result.stderr).toContain('next: ');
   });
 
-  it('ends a solver that does not answer, on Ctrl-C and at the timeout', async () => {
+  it('kills an unresponsive solver on Ctrl-C and at the timeout', async () => {
     const script =
       '#!/bin/sh\n[ "$1" = --version ] && exec echo Z3 version 0\necho $$ > pid\nexec sleep 60\n';
     writeFileSync(join(project.root, 'silent'), script, { mode: 0o755 });

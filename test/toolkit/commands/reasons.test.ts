@@ -1,4 +1,4 @@
-/** What bisim check shows of a spec that TLC could not evaluate, and of what a spec prints. */
+/** Tests how bisim check shows evaluation errors and the output that a spec prints. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -40,8 +40,8 @@ describe.skipIf(!hasJava)('an invariant that cannot be evaluated', () => {
 
   it.each([
     ['in a later state', {}],
-    ['in a depth-first search, which does not say why', { mode: { dfid: 5 } }],
-  ] as const)('%s: the reason, the place, the behaviour', async (_where, o) => {
+    ['in a depth-first search, where TLC gives no reason,', { mode: { dfid: 5 } }],
+  ] as const)('%s is reported with its reason, location and behaviour', async (_where, o) => {
     const { run, text } = await checked(take, o);
     expect(run).toMatchObject({
       verdict: 'error',
@@ -53,7 +53,7 @@ describe.skipIf(!hasJava)('an invariant that cannot be evaluated', () => {
     expect(text).toContain(`${empty}\nat Queue.tla, line 7, column 8`);
   });
 
-  it('in an initial state: the reason, the place, that state', async () => {
+  it('in an initial state is reported with its reason, location and that state', async () => {
     const lines = [...take.slice(0, 1), 'Init == q \\in {<<a>>, <<>>}', ...take.slice(2)];
     expect((await checked(lines)).run).toMatchObject({
       message: empty,
@@ -63,7 +63,7 @@ describe.skipIf(!hasJava)('an invariant that cannot be evaluated', () => {
   });
 });
 
-it('says how to name the behaviour where the cfg names none', () => {
+it('explains how to specify the behaviour if the cfg does not', () => {
   const message = 'The configuration file did not specify the next state predicate.';
   expect(nextStep('config', message)).toContain('INIT Init and NEXT Next');
 });

@@ -1,4 +1,5 @@
-// The engine confirms TLC's "no error". The disagreements here are real bugs of TLC 1.7.
+// Tests the second opinion, in which the engine confirms TLC's "no error". The disagreements here
+// come from real bugs in TLC 1.7.
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -17,7 +18,7 @@ const { folder, specIn } = writtenSpecs();
 const { signal } = new AbortController();
 const hasKnownBugs = hasJava && !(await presentJar()).rolling;
 
-/** 9, but 0 for TLC 1.7 (tlaplus/tlaplus#1145). */
+/** Evaluates to 9, but TLC 1.7 computes 0 (tlaplus/tlaplus#1145). */
 const nine = 'SubSeq([[i \\in 1..3 |-> 0] EXCEPT ![2] = 9], 2, 3)[1]';
 const body = String.raw`EXTENDS Naturals, Sequences, TLC, CSV, SequencesExt
 VARIABLE n
@@ -66,7 +67,7 @@ const asked = async (cfg: string) => ({
 });
 
 describe.skipIf(!hasJava)('check', () => {
-  it('says that both evaluators agree', async () => {
+  it('reports that both evaluators agree', async () => {
     const report = await checked('INIT Init NEXT Count INVARIANT Sorted');
     expect(report).toMatchObject({ exitCode: 0, secondOpinion: { status: 'agreed', distinct: 7 } });
     expect(report.text).toContain('TLC and the engine agree');
@@ -86,7 +87,7 @@ describe.skipIf(!hasJava)('check', () => {
     expect(opinion).toMatchObject({ status: 'agreed', distinct: 3 });
   });
 
-  it('names the operator that keeps the engine from an opinion', async () => {
+  it('names the unsupported operator that prevents a second opinion', async () => {
     const { opinion } = await compareWithTlc(
       7,
       await asked('INIT Init NEXT Count INVARIANT Random'),
@@ -113,7 +114,7 @@ describe.skipIf(!hasJava)('check', () => {
     });
   });
 
-  it('does not claim agreement beyond its budget', async () => {
+  it('does not claim agreement if its time budget runs out', async () => {
     const { opinion } = await compareWithTlc(7, {
       ...(await asked('INIT Init NEXT Count')),
       timeoutMs: -1,
@@ -150,7 +151,7 @@ describe.skipIf(!hasJava)('check', () => {
   });
 });
 
-describe.skipIf(!hasKnownBugs)('a bug of TLC', () => {
+describe.skipIf(!hasKnownBugs)('a bug in TLC', () => {
   it('makes check inconclusive, with the expression and the trace', async () => {
     const report = await checked('INIT Init NEXT Jump INVARIANT Low');
     expect(report).toMatchObject({
@@ -162,13 +163,13 @@ describe.skipIf(!hasKnownBugs)('a bug of TLC', () => {
     expect(report.text).toContain(nine);
   });
 
-  it('passes with --no-second-opinion, which the result says', async () => {
+  it('goes unnoticed with --no-second-opinion, and the result records that it was off', async () => {
     const report = await checked('INIT Init NEXT Jump INVARIANT Low', { secondOpinion: false });
     expect(report).toMatchObject({ exitCode: 0, secondOpinion: { status: 'off' } });
   });
 
   it.each(['', 'INVARIANT Asserted'])(
-    'shows in a count of states or an Assert: %s',
+    'is detected through the state count or an Assert: %s',
     async (line) => {
       const { opinion } = await compareWithTlc(
         line === '' ? 1 : 2,
@@ -178,7 +179,7 @@ describe.skipIf(!hasKnownBugs)('a bug of TLC', () => {
     },
   );
 
-  it('shows where TLC applies a substitution to an operator from outside the INSTANCE', async () => {
+  it('is detected when TLC applies a substitution to an operator from outside the INSTANCE', async () => {
     await specIn(
       'Lib',
       'EXTENDS Naturals\nCONSTANT K, Op(_)\nAdd(a) == a + K\nAt(F(_)) == F(0)\nOwn == Op(0)',
@@ -208,7 +209,7 @@ Wrong == n[1] = 5 \\/ n[2] = 5`,
     });
   });
 
-  it('shows in a graph with the right number of wrong states', async () => {
+  it('is detected in a graph that has the right number of states but wrong values', async () => {
     const module = await specIn(
       'Shifted',
       `EXTENDS Naturals, Sequences\nVARIABLE n\nInit == n = 1\nNext == n' = ${nine}`,
@@ -230,7 +231,7 @@ Wrong == n[1] = 5 \\/ n[2] = 5`,
     });
   });
 
-  it('fails verify, and keeps the engine from killing mutants of that model', async () => {
+  it('fails verify, and stops the engine from killing mutants of that model', async () => {
     const [mutant] = toyFiles['specs/mutants.json'];
     const toy = new ToyProject({
       'specs/Register.tla': toyFiles['specs/Register.tla']

@@ -89,7 +89,7 @@ describe.skipIf(!isStable)('a trace spec', () => {
     await specIn('Follow', follow);
   });
 
-  it('accepts a log that repeats a state, and says who decided', async () => {
+  it('accepts a log that repeats a state, and reports which evaluator decided', async () => {
     const report = await check(
       `${following} PROPERTY Refines POSTCONDITION Accepted`,
       logOf(1, 1, 2, 0),
@@ -196,7 +196,7 @@ describe.skipIf(!isStable)('a trace spec', () => {
     expect(readFileSync(join(folder, 'out/n.csv'), 'utf8')).toBe('"a";1\n');
   });
 
-  it('does not pass a simulation whose behaviours a constraint ends at once', async () => {
+  it('does not pass a simulation in which a constraint ends every behaviour immediately', async () => {
     const simulate = { num: 50, depth: 20, seed: 1 };
     expect(await check('ACTION_CONSTRAINT Reset', '', { simulate })).toMatchObject({
       exitCode: 4,
@@ -205,7 +205,7 @@ describe.skipIf(!isStable)('a trace spec', () => {
     });
   });
 
-  it('stays with TLC where only the environment, the configuration and ALIAS are needed', async () => {
+  it('is checked by TLC if it needs only the environment, the configuration and ALIAS', async () => {
     expect(await check('INVARIANT Bounded ALIAS Shown', '')).toMatchObject({
       decidedBy: 'tlc',
       kind: 'invariant',
@@ -257,7 +257,7 @@ describe.skipIf(!hasJava)('TLC 1.8', () => {
     expect(refusedForSideEffects({ module, cfg: '', ...limits }, '', jar)).toBeUndefined();
   });
 
-  it('is not run where it would take a log for empty', async () => {
+  it('is not run if it would read a log as empty', async () => {
     writeFileSync(join(folder, 'a.csv'), '1\n');
     const module = await specIn('Parent', 'EXTENDS CSV\nASSUME CSVRecords("../a.csv") = 0');
     const files = { module, cfg: '', name: 'Parent', libraryPaths: [], root: folder };
@@ -267,7 +267,7 @@ describe.skipIf(!hasJava)('TLC 1.8', () => {
     ).rejects.toThrow('../a.csv');
   });
 
-  it('gets data files but no code, and no environment whose names are computed', async () => {
+  it('receives data files but no code, and no environment variables whose names are computed', async () => {
     for (const name of ['a.json', 'A.class']) writeFileSync(join(folder, name), '');
     const module = await specIn(
       'Reads',

@@ -1,4 +1,4 @@
-/** Verdicts of TLC that are known to be wrong, and what bisim check makes of them. */
+/** Tests how bisim check handles verdicts of TLC that are known to be unreliable. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -17,7 +17,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 const limits = { timeoutMs: 120_000, memoryMb: 256 };
 
-/** A module and a cfg of one name, checked. */
+/** Writes a module and a cfg of the same name, and checks them. */
 function check(
   name: string,
   { text, cfg }: { text: string; cfg: string },
@@ -52,17 +52,17 @@ describe.skipIf(!hasJava)('a search by several workers', () => {
     expect(found.notes.join().includes('one worker searched')).toBe(isAffected);
   });
 
-  it('goes on where a property speaks of single steps', async () => {
+  it('keeps several workers if the property only constrains single steps', async () => {
     const cfg = 'SPECIFICATION Spec\nPROPERTY Switches\n';
     const found = await check('Lamp', { text: lamp, cfg }, { workers: 2 });
     expect([found.verdict, found.tlc.workers]).toEqual(['ok', 2]);
   });
 });
 
-describe.skipIf(!hasJava)('a spec that picks at random', () => {
+describe.skipIf(!hasJava)('a spec that uses RandomElement', () => {
   beforeAll(presentJar);
 
-  it('is asked anew each time, and the report says that another run may differ', async () => {
+  it('is never cached, and the report notes that another run may differ', async () => {
     const text = `EXTENDS Naturals, TLC
 VARIABLE n
 Init == n = RandomElement(1..1000)
@@ -77,7 +77,7 @@ Next == UNCHANGED n`;
   });
 });
 
-describe.skipIf(!hasJava)('a counterexample that is none', () => {
+describe.skipIf(!hasJava)('a doubtful counterexample', () => {
   beforeAll(presentJar);
 
   const bath = `EXTENDS Naturals
@@ -91,14 +91,14 @@ Lazy == Init /\\ [][Drain]_water
 Empties == <>[](water = 0)`;
   const walk = { mode: { simulate: { num: 3, depth: 8, seed: 1 } } } as const;
 
-  it('is no violation of a simulation: its behaviour fulfils the property', async () => {
+  it('from a simulation is not a violation if its behaviour satisfies the property', async () => {
     const cfg = 'SPECIFICATION Fair\nPROPERTY Empties\n';
     const found = await check('Bath', { text: bath, cfg }, walk);
     expect([found.verdict, found.trace]).toEqual(['ok', []]);
     expect(found.tlc.warnings.join()).toContain('all properties hold when it rechecks');
   });
 
-  it('keeps no behaviour of a simulation from those who asked for it', async () => {
+  it('does not discard the behaviours that a simulation was asked to produce', async () => {
     const module = join(folder, 'Bath.tla');
     writeFileSync(module, `---- MODULE Bath ----\n${bath}\n====\n`);
     const cfg = 'SPECIFICATION Fair\nPROPERTY Empties\n';
@@ -106,7 +106,7 @@ Empties == <>[](water = 0)`;
     expect([tlc.verdict, traces.length]).toEqual(['ok', 3]);
   });
 
-  it('is told from one that is: a bath that nobody has to drain stays full', async () => {
+  it('is distinguished from a real one: without fairness, the bath stays full', async () => {
     const cfg = 'SPECIFICATION Lazy\nPROPERTY Empties\n';
     const found = await check('Bath', { text: bath, cfg }, walk);
     expect([found.verdict, found.kind, found.property]).toEqual([
@@ -129,7 +129,7 @@ Spec == Init /\\ [][Next]_<<said, heard>> /\\ Fair
 Arrives == \\A w \\in Word : (said = w) ~> (\\A n \\in Node : heard[n] = w)
 Same == Permutations(Node) \\union Permutations(Word)`;
 
-  it('is no violation under SYMMETRY', async () => {
+  it('under SYMMETRY gives an unknown verdict instead of a violation', async () => {
     const cfg = `SPECIFICATION Spec\nCONSTANTS Node = {a, b}\nWord = {v, w}
 PROPERTY Arrives\nSYMMETRY Same\nCHECK_DEADLOCK FALSE\n`;
     const found = await check('Gossip', { text: gossip, cfg });
@@ -138,7 +138,7 @@ PROPERTY Arrives\nSYMMETRY Same\nCHECK_DEADLOCK FALSE\n`;
     expect(exitCodeOf(found.verdict, found.kind)).toBe(4);
   });
 
-  it('has its last state, though TLC does not show the one in which the invariant is false', async () => {
+  it('is completed with the state that violates the invariant if TLC omits it', async () => {
     const text = `EXTENDS Integers
 VARIABLES seat, since
 Init == seat = "free" /\\ since = 0

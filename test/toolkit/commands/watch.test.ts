@@ -1,4 +1,7 @@
-/** `bisim check --watch`: the engine's word, TLC's after it, and both anew when the spec changes. */
+/**
+ * Tests `bisim check --watch`, which prints the engine's result and then TLC's, and repeats both
+ * whenever the spec changes.
+ */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -24,7 +27,7 @@ SmallInv == n < 7
 
 const flags = { continue: false, allowOverrides: false, cache: false };
 
-/** What was printed, for whoever waits until a text stands in it. */
+/** Collects printed output, so that a test can wait until it matches a pattern. */
 class Printed {
   #text = '';
   #wanted: { readonly text: RegExp; readonly found: (text: string) => void } | undefined;
@@ -51,7 +54,7 @@ class Printed {
 }
 
 describe.skipIf(!hasJava)('check --watch', () => {
-  it('answers by the engine, then by TLC, and again after a change', async () => {
+  it('reports the result of the engine and then of TLC, and does so again after a change', async () => {
     const module = await specIn('Counter', counter);
     const cfg = 'SPECIFICATION Spec\nINVARIANT SmallInv\nCHECK_DEADLOCK FALSE\n';
     await writeFile(join(folder, 'Counter.cfg'), cfg);
@@ -75,7 +78,7 @@ describe.skipIf(!hasJava)('check --watch', () => {
     await expect(watching).rejects.toThrow(/abort/i);
   });
 
-  it('finds no difference in steps that TLC counts twice, nor in properties that are left out', async () => {
+  it('reports no disagreement over steps that TLC counts twice, or over skipped properties', async () => {
     const guarded = String.raw`Twice == (\A i \in {1, 2} : i > 0 \/ n >= 0) /\ n' = 1 - n`;
     await specIn('Twice', `${counter}${guarded}\nStillProp == [][FALSE]_n\n`);
     await writeFile(join(folder, 'Twice.cfg'), 'INIT Init\nNEXT Twice\nPROPERTY StillProp\n');
@@ -93,7 +96,7 @@ describe.skipIf(!hasJava)('check --watch', () => {
   });
 });
 
-it('a file that is empty for a moment ends no watch that has begun', async () => {
+it('a running watch survives a file that is briefly empty', async () => {
   const module = await specIn('Brief', counter);
   const text = await readFile(module, 'utf8');
   await writeFile(join(folder, 'Brief.cfg'), 'SPECIFICATION Spec\n');
@@ -110,13 +113,13 @@ it('a file that is empty for a moment ends no watch that has begun', async () =>
   expect(second.signal.aborted).toBe(true);
 });
 
-it('a change of files that cannot be watched is an error at once', async () => {
+it('watching files that cannot be watched fails immediately', async () => {
   const files = { module: join(folder, 'gone/No.tla'), cfg: join(folder, 'No.cfg'), name: 'No' };
   const find = () => Promise.resolve([{ ...files, libraryPaths: [], root: folder }]);
   await expect(fileChange(find, new AbortController().signal)).rejects.toThrow(/ENOENT.*gone/);
 });
 
-describe.skipIf(!hasJava)('a difference to TLC', () => {
+describe.skipIf(!hasJava)('a disagreement with TLC', () => {
   const limits = { timeoutMs: 60_000, memoryMb: 1_024, signal: new AbortController().signal };
   const safe = 'SPECIFICATION Spec\nCHECK_DEADLOCK FALSE\n';
 
@@ -130,7 +133,7 @@ describe.skipIf(!hasJava)('a difference to TLC', () => {
   const mutated = counter.replace('n < 4', 'n < 3');
   const asked = { ...limits, module: join(folder, 'Counted.tla'), cfg: safe };
 
-  it('is an error that names the conjunct, where the engine has read another text', async () => {
+  it('is an error that names the conjunct, if the engine has read a different spec', async () => {
     const safety = await byEngine(mutated, safe);
     await specIn('Counted', counter);
     const { signal } = limits;
@@ -146,12 +149,12 @@ describe.skipIf(!hasJava)('a difference to TLC', () => {
   });
 
   it.each([
-    ['as many states', safe, { verdict: 'ok', distinct: 5 }],
-    ['other numbers of merged states', `${safe}VIEW Seen`, { verdict: 'ok', distinct: 7 }],
-    ['other numbers at a violation', 'SPECIFICATION Spec', { verdict: 'violation', distinct: 7 }],
+    ['equal state counts', safe, { verdict: 'ok', distinct: 5 }],
+    ['different state counts under a VIEW', `${safe}VIEW Seen`, { verdict: 'ok', distinct: 7 }],
+    ['different state counts at a violation', 'SPECIFICATION Spec', { verdict: 'violation', distinct: 7 }],
     ['a violation of liveness', safe, { verdict: 'violation', kind: 'liveness' }],
     ['a run without a verdict', safe, { verdict: 'unknown', distinct: 1 }],
-  ])('is not in %s', async (_, cfg, run) => {
+  ])('is not reported for %s', async (_, cfg, run) => {
     const safety = await byEngine(mutated, cfg);
     expect(safety.found).toBeDefined();
     expect(await differenceOf(safety, run as CheckRun, asked)).toBeUndefined();

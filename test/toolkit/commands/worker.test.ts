@@ -8,7 +8,7 @@ import { hasJava, presentJar } from '../tlcPresent.ts';
 describe.skipIf(!hasJava)('a worker', () => {
   beforeAll(presentJar);
 
-  it('whose server is none of TLC has failed, though TLC ends as if all were done', async () => {
+  it('fails if its server is not TLC, although TLC exits as if it had finished', async () => {
     const server = createServer((socket) => {
       socket.on('error', () => undefined);
       socket.end('HTTP/1.1 400 Bad Request\r\n\r\n');
