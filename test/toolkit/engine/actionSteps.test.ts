@@ -1,4 +1,7 @@
-/** Actions asked one by one find what Next finds, whichever way Next names them; and with arguments, those steps alone. */
+/**
+ * Evaluating actions one at a time must find the same steps as Next, however Next invokes them.
+ * With given arguments, it must find only the matching steps.
+ */
 import { expect, it } from 'vitest';
 import { leafRoute, type ArgumentFilter } from '../../../conformance/engine/actionSteps.ts';
 import { anyValue, exactly } from '../../../conformance/engine/filters.ts';
@@ -15,7 +18,10 @@ import { hasJava } from '../tlcPresent.ts';
 
 const { specIn } = writtenSpecs();
 
-/** Groups with parameters, an argument that is an expression, a part beside. */
+/**
+ * Has a parameterized group of actions, an argument that is an expression, and extra conjuncts next
+ * to the actions.
+ */
 const desk = String.raw`
 EXTENDS Naturals
 VARIABLES at, last, count
@@ -48,7 +54,7 @@ async function takenApart(module: string) {
   return { actions, program: await loadProgram({ module, cfgText, actions }) };
 }
 
-it.skipIf(!hasJava)('takes Next apart, and finds its steps by their arguments', async () => {
+it.skipIf(!hasJava)('splits Next into actions, and finds their steps by argument', async () => {
   const { actions, program } = await takenApart(await specIn('Desk', desk));
   const states = new Map<string, readonly Value[]>();
   const keep = (): void => void states.set(text(program.next), [...program.next]);
@@ -77,7 +83,7 @@ it.skipIf(!hasJava)('takes Next apart, and finds its steps by their arguments', 
   }
 });
 
-it.skipIf(!hasJava)('goes through no set whose element is given', async () => {
+it.skipIf(!hasJava)('does not enumerate a set if the element is given', async () => {
   const body = "EXTENDS Naturals\nVARIABLE x\nInit == x = 0\nPut(n) == x' = n\n";
   const { program } = await takenApart(
     await specIn('Any', `${body}Next == \\E n \\in Nat : Put(n)`),
@@ -87,7 +93,7 @@ it.skipIf(!hasJava)('goes through no set whose element is given', async () => {
   expect([after(7), after(-1)]).toEqual([['7'], []]);
 });
 
-it.skipIf(!hasJava)('takes no group apart that a cfg switches off', async () => {
+it.skipIf(!hasJava)('does not split a group of actions that the cfg disables', async () => {
   const module = await specIn('Desk', desk);
   const syntax = await loadSyntax({ module }, await contentKey({ module }));
   const cfg = parseCfg(`${cfgText}CONSTANT Person = FALSE\n`);

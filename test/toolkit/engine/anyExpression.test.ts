@@ -1,4 +1,7 @@
-/** What TLC makes of drawn expressions, the engine makes of them too; where one finds no value, the other finds none. */
+/**
+ * Differential test: the engine must give random expressions the same values as TLC, and must fail
+ * to evaluate the same ones.
+ */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { loadProgram } from '../../../conformance/engine/loadProgram.ts';
@@ -13,12 +16,14 @@ const seed = Number(process.env['BISIM_SEED'] ?? 1);
 const isLong = process.env['BISIM_LONG'] === '1';
 const runs = isLong ? 100 : 1;
 const perRun = 300;
-/** TLC ends at the first expression without a value: each of them is a run. */
+/**
+ * TLC stops at the first expression that it cannot evaluate, so each of those needs its own run.
+ */
 const withoutValue = isLong ? 20 : 3;
 const timeout = 300_000 * runs;
 const { specIn } = writtenSpecs();
 
-/** Of each expression; undefined where it has none. */
+/** Returns the engine's value for each expression, or undefined if its evaluation fails. */
 async function byEngine(module: string, count: number): Promise<readonly (Value | undefined)[]> {
   const program = await loadProgram({ module, cfgText: cfgText() });
   return Array.from({ length: count }, (_, at) => {
@@ -63,7 +68,7 @@ async function differences(name: string, drawn: readonly string[]): Promise<read
 
 describe.skipIf(!hasJava)('the engine', () => {
   it(
-    `gives drawn expressions the values of TLC, with BISIM_SEED=${seed}`,
+    `gives random expressions the same values as TLC, with BISIM_SEED=${seed}`,
     { timeout },
     async () => {
       for (let run = 0; run < runs; run += 1) {

@@ -1,12 +1,15 @@
 /**
- * Expressions of TLA+ drawn at random, of known types, so that most have a value: some still divide by 0,
- * take the head of nothing or choose from nothing.
+ * Generates random, well-typed TLA+ expressions. Most can be evaluated, but some divide by 0, take
+ * the head of an empty sequence or CHOOSE from an empty set.
  */
 import fc from 'fast-check';
 
 type Type = 'int' | 'bool' | 'text' | 'set' | 'sets' | 'seq' | 'fcn' | 'record';
 
-/** Texts of expressions, with the types of those in braces; `#f` is a name for this place alone. */
+/**
+ * Expression templates by result type. `{int}` is a subexpression of that type, `{x:int}` binds a
+ * variable of that type, and `#f` is a fresh name.
+ */
 const forms: Readonly<Record<Type, readonly string[]>> = {
   int: [
     ...['{int} + {int}', '{int} - {int}', '{int} * {int}', '{int} \\div 2', '{int} % 3', '-{int}'],
@@ -72,7 +75,7 @@ const leaves: Readonly<Record<Type, readonly string[]>> = {
   record: ['[n |-> 1, t |-> "a"]'],
 };
 
-/** What the forms call. */
+/** The operator definitions that the templates call. */
 export const called = String.raw`
 RECURSIVE Sum(_)
 Sum(T) == IF T = {} THEN 0 ELSE LET e == CHOOSE e \in T : TRUE IN e + Sum(T \ {e})
@@ -101,7 +104,7 @@ class Writer {
     const own = (this.#names += 1);
     const form = this.draw(forms[type]).replace(/#([a-z])/g, `$1${own}`);
     const bound: Name[] = [];
-    // A name is known behind the place where it is bound, which is after its own set or value.
+    // A bound variable is in scope only after its own set or value.
     const declared = form.replace(place, (all, binds: string | undefined, of: Type) => {
       if (binds === undefined) return all;
       const name = `x${(this.#names += 1)}`;
@@ -111,7 +114,7 @@ class Writer {
     let sets = bound.length;
     const isMapped = declared.startsWith('{{') && bound.length > 0 && !form.startsWith('{{x:');
     return declared.replace(place, (_, __, of: Type) => {
-      // In {e : x \in S} the expression stands before the sets.
+      // In {e : x \in S}, the body comes before the sets.
       const isBody = isMapped ? sets === bound.length && sets-- > 0 : sets-- <= 0;
       return `(${this.write(of, depth - 1, isBody ? [...known, ...bound] : known)})`;
     });

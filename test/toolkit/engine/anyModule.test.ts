@@ -26,7 +26,10 @@ type State = readonly Value[];
 const shown = (state: State) => state.map(textOf).join(', ');
 const sorted = (states: readonly State[]) => [...new Set(states.map(shown))].sort();
 
-/** Every state that has successors is initial. */
+/**
+ * Returns each initial state with its successors in TLC's graph. Only initial states have
+ * successors.
+ */
 async function stepsByTlc(module: string, cfg: string) {
   let graph: Awaited<ReturnType<typeof readDot>> | undefined;
   const dump = async (stream: AsyncIterable<Uint8Array>) => {
@@ -54,7 +57,7 @@ function compare(program: Program, now: State, next: readonly State[], where: st
 
 describe.skipIf(!hasJava)('the engine', () => {
   const seeds = Array.from({ length: runs }, (_, i) => firstSeed + i);
-  it.each(seeds)(`has the steps of TLC in ${perRun} modules, with BISIM_SEED=%i`, async (seed) => {
+  it.each(seeds)(`finds the same steps as TLC in ${perRun} modules, with BISIM_SEED=%i`, async (seed) => {
     const { modules, cfg } = modelOf(fc.sample(anyModule, { seed, numRuns: perRun }));
     const folder = await mkdtemp(join(tmpdir(), 'bisim-modules-'));
     for (const [name, text] of Object.entries(modules))

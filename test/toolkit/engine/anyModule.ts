@@ -88,7 +88,7 @@ const forms: Record<Type, readonly string[]> = {
     'Apply2(\\in, «U», «set U»)',
     '\\A $ \\in «set U» : «bool/U»',
     '\\E $ \\in «set U» : «bool/U»',
-    // Compared, because as a conjunct of an action it would try every element.
+    // Wrapped in a comparison, because as a conjunct of an action it would try every element.
     '(\\E $ \\in 1..9 : <<«bool», TRUE>>[$]) = «bool»',
     'BagIn(«int», «bag»)',
     '«bag» \\sqsubseteq «bag»',
@@ -192,7 +192,7 @@ export function drawModule(w: Writer): DrawnModule {
     ),
     'Ready§ == ENABLED Move§(1)',
   ];
-  // None mentions K: TLC would substitute it twice (see secondOpinion.test.ts).
+  // None of these mentions K, which TLC would substitute twice (see secondOpinion.test.ts).
   const operators = ['Other§', 'Op§', 'Double', 'LAMBDA z : z + 1'];
   const instances = [
     `I§ == INSTANCE Lib§ WITH x <- y, y <- x, K§ <- ${w.pick(['2', 'K§ + 1'])}, Op§ <- ${w.pick(operators)}`,
@@ -264,7 +264,7 @@ Fold(F(_, _), base, S) ==
   IN over[S]`,
 };
 
-/** One model, `Root`, in which the variable `which` selects a module. */
+/** Combines the modules into one model, `Root`, in which the variable `which` selects a module. */
 export function modelOf(drawn: readonly DrawnModule[]) {
   const numbered = (text: string, i: number) => text.replaceAll('§', `${i}`);
   const each = (text: string) => drawn.map((_, i) => numbered(text, i));

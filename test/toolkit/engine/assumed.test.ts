@@ -1,4 +1,4 @@
-/** The ASSUMEs that the engine asks are those that TLC asks. */
+/** The engine must evaluate the same ASSUMEs as TLC. */
 import { describe, expect, it } from 'vitest';
 import { loadProgram } from '../../../conformance/engine/loadProgram.ts';
 import { writtenSpecs } from '../spec/writtenSpecs.ts';
@@ -7,7 +7,7 @@ import { hasJava } from '../tlcPresent.ts';
 const { specIn } = writtenSpecs();
 
 describe.skipIf(!hasJava)('the engine', () => {
-  it('asks the ASSUMEs of all that is extended, once, but no AXIOM and none of an INSTANCE', async () => {
+  it('evaluates each ASSUME of the extended modules once, but no AXIOM and no ASSUME of an INSTANCE', async () => {
     await specIn('Bare', 'ASSUME 1 = 2');
     await specIn('Left', 'EXTENDS Bare');
     await specIn('Right', 'EXTENDS Bare\nAXIOM FALSE\nASSUME TRUE');

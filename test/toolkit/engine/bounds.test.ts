@@ -1,4 +1,7 @@
-/** What has no value or no end is told with its place in the spec, in bounded time and memory. */
+/**
+ * An expression that fails or does not terminate must be reported with its location in the spec,
+ * within bounded time and memory.
+ */
 import { execFileSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
 import { exploreInTurns } from '../../../conformance/engine/explore.ts';
@@ -10,7 +13,7 @@ import { hasJava } from '../tlcPresent.ts';
 
 const { specIn } = writtenSpecs();
 
-/** Each expression stands in line 7, in the one step that the model takes. */
+/** Places the expression on line 7, in the only step that the model takes. */
 const spec = (expression: string): string => String.raw`
 EXTENDS Integers, FiniteSets, Sequences
 VARIABLE x
@@ -21,10 +24,12 @@ Next == x = 0 /\ x' = ${expression}
 Spec == x = 0 /\ [][Next]_x`;
 
 const limits = { memoryMb: 512, signal: new AbortController().signal };
-/** Of what ends by its limit alone; the others have all the time that a busy machine takes. */
+/**
+ * The timeout for cases that only a limit can stop. The others get enough time for a busy machine.
+ */
 const shortMs = 1_000;
 const longMs = 60_000;
-/** With more memory than the process has. */
+/** A script that searches with a memory limit larger than its process's heap. */
 const searching = `
   const { loadProgram } = await import(process.argv[1] + 'loadProgram.js');
   const { exploreInTurns } = await import(process.argv[1] + 'explore.js');
@@ -34,20 +39,20 @@ const searching = `
   console.log(String(await found.catch((error) => error)));
 `;
 
-const cases: readonly (readonly [what: string, expression: string, said: RegExp])[] = [
-  ['an operator without an end', 'Down(1)', /the recursion is too deep/],
-  ['a choice of nothing', String.raw`CHOOSE y \in {1, 2} : y > 2`, /CHOOSE finds no matching element/],
-  ['a large choice of nothing', String.raw`CHOOSE y \in 1..100000 : y < 0`, /CHOOSE finds no/],
-  ['a set of a billion', 'IF {y \\in 1..1000000000 : y < 0} = {} THEN 1 ELSE 2', /1000000000 elem/],
-  ['all sets of 40 elements', String.raw`Cardinality(SUBSET (1..40) \ {{}})`, /SUBSET of \d+ elem/],
-  ['calls that double', 'Both(60)', /more time/],
+const cases: readonly (readonly [title: string, expression: string, message: RegExp])[] = [
+  ['infinite recursion', 'Down(1)', /the recursion is too deep/],
+  ['a CHOOSE without a match', String.raw`CHOOSE y \in {1, 2} : y > 2`, /CHOOSE finds no matching element/],
+  ['a large CHOOSE without a match', String.raw`CHOOSE y \in 1..100000 : y < 0`, /CHOOSE finds no/],
+  ['a set of a billion elements', 'IF {y \\in 1..1000000000 : y < 0} = {} THEN 1 ELSE 2', /1000000000 elem/],
+  ['the power set of 40 elements', String.raw`Cardinality(SUBSET (1..40) \ {{}})`, /SUBSET of \d+ elem/],
+  ['exponential recursion', 'Both(60)', /more time/],
   [
-    'loops in a loop',
+    'nested quantifiers',
     String.raw`IF \E a, b, c \in 1..100000 : a + b + c < 0 THEN 1 ELSE 2`,
     /more time/,
   ],
   [
-    'a set of more than there is room for',
+    'a set that does not fit in memory',
     String.raw`Cardinality({<<a, b>> : a \in 1..100000, b \in 1..100000})`,
     /more (time|memory)/,
   ],
@@ -56,11 +61,11 @@ const cases: readonly (readonly [what: string, expression: string, said: RegExp]
     String.raw`Len([i \in 1..100000 |-> [j \in 1..100000 |-> i]])`,
     /more (time|memory)/,
   ],
-  ['a head of nothing', 'Head(<<>>)', /Head of the empty sequence/],
+  ['the head of an empty sequence', 'Head(<<>>)', /Head of the empty sequence/],
 ];
 
 describe.skipIf(!hasJava)('the engine', () => {
-  it.each(cases)('tells the place of %s', async (_, expression, said) => {
+  it.each(cases)('reports the location of %s', async (_, expression, said) => {
     const name = `Bound${cases.findIndex(([, each]) => each === expression)}`;
     const module = await specIn(name, spec(expression).trimStart());
     const program = await loadProgram({ module, cfgText: 'SPECIFICATION Spec\n' });
@@ -75,7 +80,7 @@ describe.skipIf(!hasJava)('the engine', () => {
     expect(performance.now() - begun).toBeLessThan(30_000);
   });
 
-  it('ends a search before V8 ends the process', async () => {
+  it('stops a search before V8 runs out of memory', async () => {
     const module = await specIn(
       'Growing',
       String.raw`EXTENDS FiniteSets
@@ -85,18 +90,18 @@ Spec == x = {} /\ [][x' = x \cup {Cardinality(x)}]_x`,
     const built = new URL('../../../dist/conformance/engine/', import.meta.url).href;
     const source = JSON.stringify({ module, cfgText: 'SPECIFICATION Spec\n' });
     const options = ['--max-old-space-size=400', '--input-type=module', '-e', searching];
-    const said = execFileSync(process.execPath, [...options, built, source], { encoding: 'utf8' });
-    expect(said).toMatch(/^LimitReached: .*more memory/);
+    const output = execFileSync(process.execPath, [...options, built, source], { encoding: 'utf8' });
+    expect(output).toMatch(/^LimitReached: .*more memory/);
   });
 
-  it('leaves to TLC what is more than a map can hold', async () => {
+  it('treats an overflowing Map as a reached limit, so that TLC can take over', async () => {
     const module = await specIn('Full', spec('1').trimStart());
     const program = await loadProgram({ module, cfgText: 'SPECIFICATION Spec\n' });
     const full = new RangeError('Map maximum size exceeded');
     expect(withPlace(full, program, () => undefined)).toBeInstanceOf(LimitReached);
   });
 
-  it('tells the place of an operator that nobody defined', async () => {
+  it('reports the location of an undefined operator', async () => {
     const module = await specIn('Bound', spec('Up(1)').trimStart());
     const loaded = loadProgram({ module, cfgText: 'SPECIFICATION Spec\n' });
     await expect(loaded).rejects.toThrow(/Bound\.tla:7:\d+.*Up/);

@@ -1,4 +1,7 @@
-/** Claims are asked only where a variable that they speak of changes; what breaks them is found all the same. */
+/**
+ * The engine rechecks a property only when a variable that it reads changes. It must still find
+ * every violation.
+ */
 import { describe, expect, it } from 'vitest';
 import { explore } from '../../../conformance/engine/explore.ts';
 import { loadProgram } from '../../../conformance/engine/loadProgram.ts';
@@ -15,7 +18,7 @@ Early == hour < 3
 Spec == hour = 0 /\ [][Tick]_hour
 `;
 
-/** The hour stands in the middle one of three variables, and in none of its own. */
+/** The clock's `hour` is a field of the second of three variables, not a variable of its own. */
 const station = String.raw`
 EXTENDS Naturals
 VARIABLES train, board, door
@@ -35,7 +38,7 @@ Down == [][door => train' >= train]_vars
 Hidden == \EE h : [][h' = door]_h
 `;
 
-describe.skipIf(!hasJava)('a claim under an INSTANCE', () => {
+describe.skipIf(!hasJava)('a property under an INSTANCE', () => {
   const found = async (cfg: string) => {
     await specIn('Clock', clock);
     const program = await loadProgram({ module: await specIn('Station', station), cfgText: cfg });
@@ -43,35 +46,35 @@ describe.skipIf(!hasJava)('a claim under an INSTANCE', () => {
     return { verdict, property, steps: trace.length, distinct };
   };
 
-  it('holds of all steps where the code keeps it', async () => {
+  it('holds if every step satisfies it', async () => {
     const cfg = 'SPECIFICATION Spec\nPROPERTY ClockSpec\n';
     expect(await found(cfg)).toMatchObject({ verdict: 'ok', distinct: 24 });
   });
 
-  it('is left to TLC, with what else the cfg asks, where TLC ends at it', async () => {
+  it('makes the engine leave the whole model to TLC if it uses an unsupported temporal formula', async () => {
     const cfg = 'SPECIFICATION Spec\nPROPERTY Hidden\n';
     await expect(found(cfg)).rejects.toThrow('the temporal formula Hidden');
   });
 
-  it('is what it is there where a module takes all names of another', async () => {
+  it('can be used directly through an unnamed INSTANCE', async () => {
     await specIn('Clock', clock);
     const module = await specIn('Wall', 'EXTENDS Naturals\nVARIABLE hour\nINSTANCE Clock\n');
     const program = await loadProgram({ module, cfgText: 'SPECIFICATION Spec\n' });
     expect(explore(program, { checkDeadlock: true })).toMatchObject({ verdict: 'ok', distinct: 4 });
   });
 
-  it('is broken by the one step that breaks it', async () => {
+  it('is violated by the single step that breaks it', async () => {
     const cfg = 'SPECIFICATION Skipping\nPROPERTY ClockSpec\n';
     const broken = { verdict: 'violated', property: 'ClockSpec', steps: 5 };
     expect(await found(cfg)).toMatchObject(broken);
   });
 
-  it('is asked again where only what it was before the step is new', async () => {
+  it('is rechecked if only the state before the step is new', async () => {
     const cfg = 'SPECIFICATION Spec\nPROPERTY Down\n';
     expect(await found(cfg)).toMatchObject({ verdict: 'violated', property: 'Down', steps: 5 });
   });
 
-  it('is broken by the first state that breaks it', async () => {
+  it('is violated by the first state that breaks it', async () => {
     const cfg = 'SPECIFICATION Spec\nINVARIANT EarlyInv\n';
     expect(await found(cfg)).toMatchObject({ verdict: 'violated', property: 'EarlyInv', steps: 4 });
   });

@@ -1,4 +1,4 @@
-/** States that a VIEW or a SYMMETRY makes one are counted as TLC counts them. */
+/** States that are equivalent under a VIEW or a SYMMETRY must be counted as TLC counts them. */
 import { describe, expect, it } from 'vitest';
 import { explore, type Explored } from '../../../conformance/engine/explore.ts';
 import { loadProgram } from '../../../conformance/engine/loadProgram.ts';
@@ -44,14 +44,14 @@ async function explored(more: string): Promise<Explored> {
 }
 
 describe.skipIf(!hasJava)('the engine', () => {
-  // What TLC says of each, with one worker.
+  // The expected results are TLC's, with one worker.
   it.each([
     ['NEXT Next SYMMETRY Alike', { verdict: 'ok', distinct: 45, generated: 96, depth: 11 }],
     ['NEXT Next VIEW Seen', { verdict: 'ok', distinct: 80, generated: 152, depth: 3 }],
     ['NEXT Next SYMMETRY Alike INVARIANT Together', { verdict: 'violated', property: 'Together' }],
-    // TLC goes on without a SYMMETRY that has no more elements than operands.
+    // TLC ignores a SYMMETRY set that has no more elements than its definition has operands.
     ['NEXT Next SYMMETRY Swap', { verdict: 'ok', distinct: 400, generated: 656, depth: 11 }],
-    // Here it counts which state of a class is kept.
+    // In these cases the counts depend on which state represents each equivalence class.
     ['NEXT Pick VIEW Blurred', { verdict: 'ok', distinct: 22, generated: 272, depth: 5 }],
     ['NEXT Favoured SYMMETRY Alike', { verdict: 'ok', distinct: 40, generated: 78, depth: 11 }],
   ])('agrees with TLC on %s', async (more, theirs) => {

@@ -1,4 +1,4 @@
-/** What actions range over, found without TLC and as TLC finds it. */
+/** The engine must find the same constant values and action arguments as TLC. */
 import { describe, expect, it } from 'vitest';
 import { constantValues } from '../../../conformance/engine/constantValues.ts';
 import { argumentsByTlc, evaluateArguments } from '../../../conformance/spec/arguments.ts';
@@ -20,7 +20,7 @@ Init == last = <<0, "none">>
 Next == \E r \in Round, who \in {"a", "b"} : Take(r, who)`;
 
 describe.skipIf(!hasJava)('the arguments of actions', () => {
-  it('are those that TLC finds, where operators stand in for constants', async () => {
+  it('match those that TLC finds when the cfg replaces constants with operators', async () => {
     const module = await specIn('Turns', turns);
     const cfg = parseCfg('INIT Init\nNEXT Next\nCONSTANTS\n  Round <- Few\n  Owner <- Owners\n');
     const o = { module, cfg };

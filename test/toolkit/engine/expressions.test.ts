@@ -1,4 +1,4 @@
-/** Expressions have the values that TLC gives them. */
+/** The engine must give expressions the same values as TLC. */
 import { describe, expect, it } from 'vitest';
 import { equal, show } from '../../../conformance/engine/value/value.ts';
 import { writtenSpecs } from '../spec/writtenSpecs.ts';
@@ -28,7 +28,7 @@ later == "three"
 `;
 
 describe.skipIf(!hasJava)('the engine', () => {
-  it('goes through sets in the order of TLC, where CHOOSE shows it', async () => {
+  it('enumerates sets in the same order as TLC, which CHOOSE makes visible', async () => {
     const sets = [
       '{"zeta", "mid", "alpha", "beta", "at", "value", "zz", "aa", "CHOOSE", "later", "Naturals"}',
       '{"b", "a", "c", "seq", "s", "n", "m", "Len"}',
@@ -52,7 +52,7 @@ describe.skipIf(!hasJava)('the engine', () => {
     );
   });
 
-  it('has the values of all operators', async () => {
+  it('evaluates every operator as TLC does', async () => {
     await agree(
       'Operators',
       [

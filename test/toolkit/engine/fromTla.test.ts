@@ -1,4 +1,6 @@
-/** Values that the engine reads from plain ones, one state after the other. */
+/**
+ * Tests converting plain JavaScript values to engine values, reusing parts of the previous state.
+ */
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { fromTla } from '../../../conformance/engine/fromTla.ts';
@@ -11,14 +13,14 @@ const read = (value: TlaValue): ReturnType<typeof fromTla> | undefined => {
   try {
     return fromTla(value);
   } catch (error) {
-    // Sets of what cannot be compared, large numbers.
+    // Skip values that the engine rejects: sets of incomparable elements, and large numbers.
     if (error instanceof EvaluationError || (error as Error).name === 'ValueError')
       return undefined;
     throw error;
   }
 };
 
-it('reads a value as what it is, whatever stood there before', () => {
+it('converts a value in the same way whatever the previous value was', () => {
   const all = fc.tuple(anyValue, anyValue);
   fc.assert(
     fc.property(all, ([value, before]) => {
@@ -34,7 +36,7 @@ it('reads a value as what it is, whatever stood there before', () => {
   );
 });
 
-it('does not read again what is the same object as in the value before', () => {
+it('does not reread an object that is identical to the one in the previous value', () => {
   let reads = 0;
   const entry = {
     get slot() {
@@ -47,7 +49,7 @@ it('does not read again what is the same object as in the value before', () => {
   expect(show(after)).toBe(show(fromTla({ r1: [{ slot: 1 }, 'x'], r2: [{ slot: 2 }] })));
 });
 
-it('reads a field once where a later one is not what stood there', () => {
+it('reads a field only once even if a later field differs from the previous value', () => {
   let reads = 0;
   const counted = {
     get slot() {
@@ -60,7 +62,7 @@ it('reads a field once where a later one is not what stood there', () => {
   expect(show(after)).toBe(show(fromTla(nested('b', { slot: 1 }))));
 });
 
-it('gives back each part that is as it was', () => {
+it('reuses each part that has not changed', () => {
   const [one, two, three] = [
     { bal: 1, to: 'a' },
     { bal: 2, to: 'b' },
@@ -73,7 +75,7 @@ it('gives back each part that is as it was', () => {
   expect(values).toContain((before as unknown as { values: readonly unknown[] }).values[0]);
 });
 
-it('refuses a Map of which two keys are one value', () => {
+it('refuses a Map with two equal keys', () => {
   const twice = new Map<TlaValue, TlaValue>([
     [[1, 2], 'bad'],
     [[1, 2], 'good'],

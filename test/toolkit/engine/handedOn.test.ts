@@ -1,4 +1,7 @@
-/** Names that stand for something else: arguments that are handed on, and what a cfg puts in the place of a definition. */
+/**
+ * Tests substitution: arguments that are passed from one operator to another, and definitions that
+ * a cfg overrides.
+ */
 import { describe, expect, it } from 'vitest';
 import { explore } from '../../../conformance/engine/explore.ts';
 import { loadProgram } from '../../../conformance/engine/loadProgram.ts';
@@ -72,8 +75,8 @@ async function load(cfg: string): Promise<Program> {
 
 const states = [0, 1, 2].flatMap((x) => [0, 1, 2].map((y) => [x, y]));
 
-describe.skipIf(!hasJava)('what a name stands for', () => {
-  // As TLC finds them.
+describe.skipIf(!hasJava)('a substituted expression', () => {
+  // The expected steps are TLC's.
   it.each([
     ['Handed', ['0,0']],
     ['InSum', ['0,0']],
@@ -100,29 +103,29 @@ describe.skipIf(!hasJava)('what a name stands for', () => {
     ['NEXT Up\nINVARIANT Stuck', 'violated'],
     ['NEXT Up\nINVARIANT Grows', 'ok'],
     ['NEXT Mark\nPROPERTY MarksLast', 'violated'],
-  ])('is of the states of an ENABLED in %j', async (cfg, verdict) => {
+  ])('is evaluated on the states of the enclosing ENABLED in %j', async (cfg, verdict) => {
     expect(explore(await load(`INIT Init\n${cfg}`), { checkDeadlock: false }).verdict).toBe(
       verdict,
     );
   });
 
-  it('is a set of the state in which it was made, where a cfg puts one in the place of Nat', async () => {
+  it('keeps the value of the state that built it if the cfg overrides Nat', async () => {
     const program = await load('INIT Init\nNEXT Kept\nINVARIANT Positive\nCONSTANT Nat <- Small');
     expect(explore(program, { checkDeadlock: false }).verdict).toBe('violated');
   });
 
-  it('may change where a condition asks whether it does', async () => {
+  it('may change if a condition tests whether it is UNCHANGED', async () => {
     const program = await load('INIT Init\nNEXT Either');
     expect(program.judge([0, 0], [1, 1])?.action).toBe('Branch');
   });
 
-  it('is found anew in each state where a cfg gives it as an operator', async () => {
+  it('is reevaluated in each state if the cfg supplies it as an operator', async () => {
     const program = await load('INIT Init\nNEXT Applied');
     const steps = [0, 1].map((x) => program.judge([x, 0], [x + 1, 0])?.action);
     expect(steps).toEqual([expect.any(String), expect.any(String)]);
   });
 
-  it('is what a cfg puts in its place, where the cfg names it itself', async () => {
+  it('also replaces a name that the cfg itself refers to', async () => {
     const program = await load('INIT Init\nNEXT Up\nINVARIANT Positive\nCONSTANT Up <- Down');
     expect(explore(program, { checkDeadlock: false }).verdict).toBe('violated');
   });
@@ -134,7 +137,7 @@ describe.skipIf(!hasJava)('what a name stands for', () => {
     await expect(load(cfg)).rejects.toThrow(what);
   });
 
-  it('may have no end behind a guard that is false', async () => {
+  it('may recurse forever behind a false guard', async () => {
     const program = await load('INIT Init\nNEXT Guarded');
     expect(program.reasons([0, 0], [1, 0]).map(({ held }) => held)).toEqual([[false, false]]);
   });

@@ -1,4 +1,7 @@
-/** A program is made once for each content; what is read back from the cache is the same program. */
+/**
+ * A program is compiled once for each spec and cfg. The copy read from the cache must behave in the
+ * same way.
+ */
 import { randomUUID } from 'node:crypto';
 import { describe, expect, it, vi } from 'vitest';
 import { explore, type Explored } from '../../../conformance/engine/explore.ts';
@@ -38,11 +41,11 @@ describe.skipIf(!hasJava)('a program', () => {
   const found = async (cfgText: string): Promise<Explored> =>
     explore(await load(cfgText), { checkDeadlock: false });
 
-  /** The one that was made, and the one that is read back. */
+  /** Returns a newly compiled program and its copy from the cache. */
   const newAndKept = async (cfg: string): Promise<readonly [Program, Program]> => {
     const cfgText = `${cfg}\\* ${randomUUID()}\n`;
     const made = await load(cfgText);
-    // Kept in a later turn, when nobody waits for it.
+    // The cache is written in the background, after `loadProgram` has returned.
     const put = vi.spyOn(Cache.prototype, 'put');
     await vi.waitFor(() => expect(put.mock.calls.length).toBeGreaterThan(0));
     await Promise.all(put.mock.results.map(({ value }) => value as unknown));
@@ -53,19 +56,19 @@ describe.skipIf(!hasJava)('a program', () => {
     return [made, kept];
   };
 
-  it('finds the same when it is read back', async () => {
+  it('gives the same results when it is read from the cache', async () => {
     const programs = await newAndKept(`${cfg(3)}INVARIANT FewInv\n`);
     const [first, again] = programs.map((each) => explore(each, { checkDeadlock: false }));
     expect(first).toMatchObject({ verdict: 'violated', property: 'FewInv' });
     expect(again).toEqual(first);
   });
 
-  it('is another one for another cfg', async () => {
+  it('is compiled again for a different cfg', async () => {
     expect((await found(cfg(3))).distinct).toBe(8);
     expect((await found(cfg(4))).distinct).toBe(11);
   });
 
-  it('knows again where an expression has no value', async () => {
+  it('locates an evaluation error, also when it is read from the cache', async () => {
     for (const each of await newAndKept(cfg(3, 'Bad')))
       expect(() => explore(each, { checkDeadlock: false })).toThrow(
         /Head of the empty .*Lift\.tla:\d+/,
@@ -73,8 +76,8 @@ describe.skipIf(!hasJava)('a program', () => {
   });
 });
 
-describe('a written program', () => {
-  it('has the same values when it is read back', () => {
+describe('a compiled spec', () => {
+  it('has the same values after serialization', () => {
     const texts = ['{}', '<<1, "a", TRUE>>', '{{}, {-1, 2}}', '[a |-> {m1, m2}, b |-> <<>>]'];
     const literals = texts.map(parseValue);
     const { domain } = setOf([string('type'), string('from'), string('to')]);

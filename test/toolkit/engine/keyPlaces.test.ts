@@ -1,12 +1,12 @@
-/** A field is found in its own record, however many names and shapes there are. */
+/** A field lookup must return the right value, however many field names and record shapes exist. */
 import { describe, expect, it } from 'vitest';
 import { fromTla } from '../../../conformance/engine/fromTla.ts';
 import { EvaluationError } from '../../../conformance/engine/refused.ts';
 import { apply, field } from '../../../conformance/engine/value/functions.ts';
 import { string } from '../../../conformance/engine/value/value.ts';
 
-describe('the places of keys', () => {
-  it('stay right beyond the names and shapes that are kept', () => {
+describe('the key index cache', () => {
+  it('stays correct with more names and shapes than it can hold', () => {
     const count = 700;
     const records = Array.from({ length: count }, (_, i) =>
       fromTla({ shared: -1 - i, [`own${i}`]: i }),

@@ -1,4 +1,7 @@
-/** An oracle goes on for hours: what it has seen leaves nothing behind, however many strings and lengths of logs there are. */
+/**
+ * An oracle may run for hours, so it must not retain memory for the values that it has seen, such
+ * as distinct strings and logs of different lengths.
+ */
 import { setImmediate } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
@@ -24,7 +27,7 @@ setFlagsFromString('--expose-gc');
 const collect = runInNewContext('gc') as () => void;
 
 async function heapMb(): Promise<number> {
-  // Whatever is told of what has gone is told in turns of its own.
+  // Finalization callbacks run in later turns of the event loop.
   for (let turn = 0; turn < 3; turn++) {
     collect();
     await setImmediate();
@@ -33,7 +36,7 @@ async function heapMb(): Promise<number> {
 }
 
 describe.skipIf(!hasJava)('an oracle', () => {
-  it('takes no more memory after 120,000 steps than after 20,000', async () => {
+  it('uses no more memory after 120,000 steps than after 20,000', async () => {
     const module = await specIn('Notes', notes);
     const cfgText = 'INIT Init\nNEXT Next\n';
     const oracle = new Oracle(await loadProgram({ module, cfgText, isOracle: true }));

@@ -1,4 +1,7 @@
-/** Where a model value meets a value of another kind, the engine has TLC's answer or none. */
+/**
+ * When a model value is compared with a value of another kind, the engine must give TLC's answer or
+ * none.
+ */
 import { beforeAll, describe, expect, it } from 'vitest';
 import { explore } from '../../../conformance/engine/explore.ts';
 import { loadProgram } from '../../../conformance/engine/loadProgram.ts';
@@ -9,7 +12,7 @@ import { hasJava } from '../tlcPresent.ts';
 
 const { specIn } = writtenSpecs();
 
-/** What TLC 2.18 makes of each. */
+/** The result of each expression in TLC 2.18. 'stops' means that TLC fails with an error. */
 const cases: readonly (readonly [string, boolean | 'stops'])[] = [
   ['m = 1', false],
   ['m \\in 1..2000000', false],
@@ -51,11 +54,11 @@ describe.skipIf(!hasJava)('the engine', () => {
     }
   }
 
-  it('answers as TLC does, and not where TLC stops', () => {
+  it('gives the same answers as TLC, and none where TLC fails', () => {
     expect(cases.map(([expression], i) => [expression, answerTo(i)])).toEqual(cases);
   });
 
-  it('leaves a search with a typed model value to TLC, but none with such a string', async () => {
+  it('leaves a model with a typed model value to TLC, but not one with a similar string', async () => {
     const searchWith = async (value: string): Promise<string> => {
       const cfgText = `INIT Init\nNEXT Next\nCONSTANT m = ${value}\n`;
       return explore(await loadProgram({ module, cfgText }), { checkDeadlock: true }).verdict;

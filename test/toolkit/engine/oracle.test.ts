@@ -1,4 +1,7 @@
-/** The oracle allows the steps that a search finds, and no others; and names what stands against one. */
+/**
+ * The oracle must allow exactly the steps that a search finds, and name the conjunct that rules out
+ * any other step.
+ */
 import { beforeAll, describe, expect, it } from 'vitest';
 import { loadProgram } from '../../../conformance/engine/loadProgram.ts';
 import { Oracle } from '../../../conformance/engine/oracle.ts';
@@ -11,7 +14,10 @@ import { hasJava } from '../tlcPresent.ts';
 
 const { specIn } = writtenSpecs();
 
-/** Two clients and a lock with a queue: quantifiers, choices, a variable that two actions leave alone. */
+/**
+ * A lock with a queue and two clients. It has quantifiers, a nondeterministic choice, and a
+ * variable that two actions leave unchanged.
+ */
 const lock = String.raw`
 EXTENDS Naturals, Sequences
 CONSTANT Clients
@@ -58,7 +64,7 @@ describe.skipIf(!hasJava)('the oracle', () => {
   });
 
   it.each(['Next', 'Apart'])(
-    'tells apart what changes at one argument and at several, in %s',
+    'distinguishes functions that change at one argument from those that change at several, in %s',
     async (next) => {
       const module = await specIn(
         'Places',
@@ -103,7 +109,7 @@ Apart == (\E p \in P : Other(p)) \/ (\E p, q \in P : Put(1, p, q)) \/ \E p \in {
     }
   });
 
-  it('takes UNCHANGED within ENABLED for that of its own steps', async () => {
+  it('applies UNCHANGED within ENABLED to the step that ENABLED considers', async () => {
     const body = String.raw`
 EXTENDS Naturals
 VARIABLES x, y
@@ -121,7 +127,7 @@ Next == x' = x + 1 /\ UNCHANGED y /\ ENABLED (y' = 1 /\ x' = x /\ ~UNCHANGED y)`
     expect(step).toEqual({ action: 'Ask', args: [a] });
   });
 
-  it('names the conjunct that is false, of the nearest action', () => {
+  it('names the false conjunct of the closest action', () => {
     const [a, b, none] = [string('a'), string('b'), string('none')];
     const [before, after] = [
       [none, tuple([a, b]), 0],
@@ -133,7 +139,7 @@ Next == x' = x + 1 /\ UNCHANGED y /\ ENABLED (y' = 1 /\ x' = x /\ ~UNCHANGED y)`
     expect([action, line]).toEqual(['Grant', String.raw`  /\ turns' \in {turns, (turns + 1) % 3}`]);
   });
 
-  it('names the one within a quantifier, for the element that comes furthest', async () => {
+  it('names the false conjunct within a quantifier, for the element that gets furthest', async () => {
     const body = String.raw`
 EXTENDS Naturals
 VARIABLES mail, got
@@ -156,7 +162,7 @@ Next == Take`;
     expect(lineOf(1, setOf([]))).toBe(String.raw`/\ \E m \in mail :`);
   });
 
-  it('names the one in the branch that an IF takes', async () => {
+  it('names the false conjunct in the branch that an IF takes', async () => {
     const body = String.raw`
 EXTENDS Integers
 VARIABLE x
@@ -188,7 +194,7 @@ Next == Go`;
     ['Cardinality(SUBSET (1..40)) = x', /has no value: SUBSET of 1099511627776 elements/],
     ['(CHOOSE y \\in {1} : y = 2) = x', /has no value: CHOOSE finds no matching element/],
     ['Head(<<>>) = x', /has no value: Head of the empty sequence/],
-  ])('says why %s has no value, at once', async (expression, reason) => {
+  ])('fails immediately with the reason why %s cannot be evaluated', async (expression, reason) => {
     const module = await specIn(
       'Without',
       `EXTENDS Integers, Sequences, FiniteSets\nVARIABLE x\nRECURSIVE Deep(_)\nDeep(n) == Deep(n) + 1\nBad == ${expression} /\\ x' = x\nInit == x = 0\nNext == Bad`,
@@ -197,28 +203,28 @@ Next == Go`;
     expect(() => new Oracle(without).allows([0], [0])).toThrow(reason);
   });
 
-  it('takes no state with a function, a fraction or a cycle in it', () => {
+  it('rejects a state that contains a function, a fraction or a cycle', () => {
     const cycle: Record<string, TlaValue> = {};
     cycle['own'] = cycle;
     for (const value of [cycle, (() => 1) as unknown as TlaValue, 0.5, new Date() as never])
       expect(() => fromTla(value)).toThrow(/not a TLA\+ value/);
   });
 
-  /** Each initial state and each step, as TLC finds them. */
+  /** The expected numbers of states are TLC's. */
   it.each([
-    ['a name for what is still looked for', 'Init == LET k == x + 1 IN x \\in {1, 2} /\\ y = k', 2],
-    ['an argument of the same kind', 'P(v) == x \\in {1, 2} /\\ y = v\nInit == P(x)', 2],
-    ['all elements of a set', 'Init == x = 0 /\\ (\\A i \\in 1..2 : y = 3) /\\ x < y', 1],
-  ])('finds the states of %s', async (_, init, count) => {
+    ['a LET that uses an unassigned variable', 'Init == LET k == x + 1 IN x \\in {1, 2} /\\ y = k', 2],
+    ['an unassigned variable as an argument', 'P(v) == x \\in {1, 2} /\\ y = v\nInit == P(x)', 2],
+    ['an assignment under a universal quantifier', 'Init == x = 0 /\\ (\\A i \\in 1..2 : y = 3) /\\ x < y', 1],
+  ])('finds the initial states with %s', async (_, init, count) => {
     const module = await specIn(
       'Finds',
       `EXTENDS Integers\nVARIABLES x, y\n${init}\nNext == FALSE`,
     );
-    const found = await loadProgram({ module, cfgText: 'INIT Init\nNEXT Next' });
-    expect([...everyState(found).keys()]).toHaveLength(count);
+    const loaded = await loadProgram({ module, cfgText: 'INIT Init\nNEXT Next' });
+    expect([...everyState(loaded).keys()]).toHaveLength(count);
   });
 
-  it('takes variables, actions and operators for arguments, and knows whether a change is possible', async () => {
+  it('accepts variables, actions and operators as arguments, and evaluates ENABLED of a changing step', async () => {
     const module = await specIn(
       'Bumps',
       String.raw`

@@ -1,4 +1,7 @@
-/** The engine counts as many states, steps and levels of the project's own models as TLC. */
+/**
+ * On the project's own models, the engine must find the same numbers of states and steps, and the
+ * same depth, as TLC.
+ */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
@@ -20,7 +23,7 @@ interface Model {
 const specs = join(import.meta.dirname, '../../../specs');
 const libraryPaths = ['library', 'replication'].map((room) => join(specs, room));
 
-/** As it is built: what vitest makes of the sources is slower. */
+/** Load the built engine, which is faster than the sources as Vitest transforms them. */
 const built = createRequire(join(specs, '../dist/conformance/engine/'));
 const { explore } = built('./explore.js') as typeof Explore;
 const { loadProgram } = built('./loadProgram.js') as typeof Load;
@@ -54,7 +57,7 @@ describe.skipIf(!hasJava)('the engine', { timeout: isLong ? 3_600_000 : 900_000 
     const { checkDeadlock = true } = parseCfg(cfgText);
     const found = explore(program, { checkDeadlock });
     const verdict = found.verdict === 'violated' ? 'violation' : found.verdict;
-    // Not every row tells the steps.
+    // Some models do not record the number of steps.
     expect({ ...found, verdict }).toMatchObject(expected);
   });
 });

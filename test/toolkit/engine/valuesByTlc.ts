@@ -1,4 +1,6 @@
-/** What TLC makes of expressions: one run for all, each in a state of its own. */
+/**
+ * Evaluates a list of expressions with TLC or the engine in a single run, one expression per state.
+ */
 import { runTlc } from '../../../conformance/tlc/run.ts';
 import { loadProgram } from '../../../conformance/engine/loadProgram.ts';
 import { explore } from '../../../conformance/engine/explore.ts';
@@ -12,7 +14,7 @@ interface BehaviourInfo {
   readonly count: number;
 }
 
-/** A module whose states hold the values of the expressions, one after the other. */
+/** Returns a module whose successive states hold the values of the expressions. */
 export const moduleOf = (expressions: readonly string[], definitions = ''): string => `
 EXTENDS Integers, Sequences, FiniteSets, Bags, TLC
 VARIABLES at, value
@@ -25,7 +27,10 @@ Goes == at < ${expressions.length}
 
 export const cfgText = (cfg = ''): string => `INIT Init\nNEXT Next\nINVARIANT Goes\n${cfg}\n`;
 
-/** As far as TLC comes; then why it stopped. */
+/**
+ * Returns the values up to the first expression that TLC cannot evaluate. Throws if there is no
+ * trace.
+ */
 export async function valuesByTlc({ module, cfg }: BehaviourInfo): Promise<readonly Value[]> {
   const result = await runTlc({
     ...{ module, cfg: cfgText(cfg), timeoutMs: 120_000, memoryMb: 512, tiny: true },

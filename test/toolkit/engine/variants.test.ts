@@ -1,4 +1,7 @@
-/** Many edits of one spec are read at once, and each behaves as if its files had been read alone. */
+/**
+ * Many edited variants of a spec are parsed at once. Each must behave as if it had been parsed
+ * alone.
+ */
 import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
@@ -11,7 +14,10 @@ import { hasJava } from '../tlcPresent.ts';
 
 const { specIn } = writtenSpecs();
 
-/** Brought in twice: under its own names, and under those of an instance. */
+/**
+ * A module that the counter instantiates, so that its definitions also exist under the instance's
+ * names.
+ */
 const gate = `
 EXTENDS Naturals
 VARIABLES open
@@ -40,13 +46,13 @@ SmallInv == count < 4
 `;
 const cfgText = 'SPECIFICATION Spec\nINVARIANT SmallInv\nCHECK_DEADLOCK FALSE\n';
 
-const edits: readonly (readonly [title: string, file: string, find: string, by: string])[] = [
+const edits: readonly (readonly [title: string, file: string, find: string, replacement: string])[] = [
   ['a guard of aligned conjuncts', 'Counter', 'count < Limit', 'count < 3'],
   ['a conjunct and its line', 'Counter', '  /\\ Sum[count] > 5\n', ''],
   ['a function that calls itself', 'Counter', 'n + Sum[n - 1]', '2 * n + Sum[n - 1]'],
   ['a definition within another', 'Counter', 'n \\div 2', 'n \\div 4'],
   ['the invariant', 'Counter', 'count < 4', 'count # 2'],
-  ['what an instance brings', 'Gate', 'ELSE TRUE', 'ELSE FALSE'],
+  ['a definition of an instantiated module', 'Gate', 'ELSE TRUE', 'ELSE FALSE'],
 ];
 
 describe.skipIf(!hasJava)('variants of a spec', () => {
@@ -78,7 +84,7 @@ describe.skipIf(!hasJava)('variants of a spec', () => {
     }
   });
 
-  it('refuse what SANY refuses, and what changes more than a definition; the others stay', async () => {
+  it('are refused individually if SANY rejects them or they change more than a definition', async () => {
     const variants = new Variants({ module }, [
       variantOf('Counter', 'count < 4', 'counted < 4'),
       variantOf('Counter', 'VARIABLES count, door', 'VARIABLES door, count'),

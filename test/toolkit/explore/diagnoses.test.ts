@@ -1,4 +1,6 @@
-/** The explorer and `bisim replay` say the same about the same bug, for every kind of code. */
+/**
+ * The explorer and `bisim replay` must give the same diagnosis of a bug, for every kind of code.
+ */
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { ExplorerApi } from '../../../conformance/explore/api.ts';
@@ -28,7 +30,10 @@ const bugs = [
   },
 ] satisfies { bug: string; code: string; kinds: readonly Kind[] }[];
 
-/** The problems up to Send(1), and those of the steps that only the code takes after it. */
+/**
+ * Returns the problems on the path to Send(1), and those of the steps that only the code allows
+ * after it.
+ */
 async function problemsOf(api: ExplorerApi): Promise<(string | undefined)[]> {
   const steps = [await walk(api), await walk(api, 'Send 1')];
   const from = steps[1]!.node;

@@ -1,4 +1,7 @@
-/** A tank that overflows, in its spec, in three kinds of code and in a recording. */
+/**
+ * A project that models a water tank, with faults in its spec, in three kinds of code and in a
+ * recording.
+ */
 
 const spec = String.raw`---- MODULE Tank ----
 EXTENDS Naturals
@@ -22,7 +25,7 @@ Percent == [level |-> level * 50]
 const cfg = 'SPECIFICATION Spec\nCONSTANT Max = 2\n';
 const header = "name: 'tank', spec: 'specs/Tank.tla', hidden: ['last']";
 
-/** Drains only one unit. */
+/** Bug: Drain removes only one unit. */
 const pure = `export default {
   ${header},
   init: () => ({ level: 0 }),
@@ -46,7 +49,7 @@ const running = `export default {
   },
 };`;
 
-/** Fills beyond the maximum. */
+/** Bug: Fill exceeds the maximum. */
 const adapter = `import { createInterface } from 'node:readline';
 const reply = (message) => console.log('@bisim ' + JSON.stringify(message));
 let level;

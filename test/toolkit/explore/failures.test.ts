@@ -15,7 +15,7 @@ interface Case {
   readonly command: string;
   /** The model's `level` along the path. */
   readonly levels: readonly number[];
-  /** Text that the page shows at once, by panel. */
+  /** The text that each panel shows when the page opens. */
   readonly shows: Readonly<Record<string, string>>;
   readonly codeLevel?: string;
 }

@@ -40,7 +40,7 @@ function statusOf({
   });
 }
 
-it('passes on requests, answers and errors', async () => {
+it('forwards requests, responses and errors', async () => {
   const client = httpClient(`${server.url}#path=a.b`);
   expect(await statusOf({})).toBe(200);
   expect(await client.view({ node: 7 })).toEqual({ given: { node: 7 } });

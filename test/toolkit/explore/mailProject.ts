@@ -7,7 +7,7 @@ import type { ExplorerApi, Overview, PathStep } from '../../../conformance/explo
 import { cacheFolder } from '../../../conformance/sources/cache.ts';
 import { externalToolkit, ToyProject } from '../toyProject.ts';
 
-/** Would end a string, a comment or a template, or configure vitest. */
+/** Text that, if not escaped, would end a string, a comment or a template, or configure Vitest. */
 const awkwardText = JSON.stringify('"`${process.exit(9)}\'*/\\ @' + 'vitest-environment none');
 
 export const mailSpec = `---- MODULE Mail ----
@@ -29,7 +29,9 @@ interface Bugs {
   readonly onSend?: string;
 }
 
-/** Plain JavaScript, which Node itself caches. */
+/**
+ * Returns the implementation as plain JavaScript, so that it is subject to Node's own module cache.
+ */
 export const mailCode = ({
   accepts = 'm > s.last',
   stores = 'm',
@@ -111,7 +113,10 @@ export function mailProject(bugs?: Bugs): ToyProject {
   return project;
 }
 
-/** Takes steps such as `Send 1` from the first initial state. A step is named by a value it writes. */
+/**
+ * Takes steps such as `Send 1` from the first initial state. The number selects the step that
+ * writes that value.
+ */
 export async function walk(api: ExplorerApi, ...calls: string[]): Promise<PathStep> {
   let step: PathStep | undefined;
   for (const call of ['Init', ...calls]) {

@@ -122,7 +122,7 @@ describe.skipIf(!hasJava)('stepping', () => {
     expect(items.map(({ process }) => process)).toEqual([undefined, '"p"']);
   });
 
-  it('keeps two actions with one successor apart, and lists a step once', async () => {
+  it('distinguishes two actions with the same successor, and lists each step once', async () => {
     const explorer = await open(cfg('Count'));
     const [add, twin] = [await walk(explorer, 'Add'), await walk(explorer, 'Twin')];
     expect([add.steps[1]!.action, twin.steps[1]!.action]).toEqual(['Add', 'Twin']);
@@ -138,7 +138,7 @@ describe.skipIf(!hasJava)('stepping', () => {
     });
   });
 
-  it('blames the guard that no choice passes, and never an effect', async () => {
+  it('blames the guard that no choice satisfies, and never an assignment', async () => {
     const explorer = await open(cfg('Network', { max: 1 }));
     const sends = ['Send(a,a): from # to', 'Send(b,b): from # to'];
     expect(await falseGuards(explorer)).toEqual([
@@ -233,7 +233,7 @@ describe.skipIf(!hasJava)('search', () => {
     expect((await search(explorer, 'x')).note).toContain('TRUE or FALSE');
   });
 
-  it('checks properties at its start', async () => {
+  it('checks properties in the state where it starts', async () => {
     const explorer = await open(cfg('Count PROPERTY AtMax'));
     expect((await search(explorer, undefined, endOf(await walk(explorer)))).note).toBe(
       'AtMax is violated.',
@@ -296,7 +296,7 @@ describe.skipIf(!hasJava)('imported paths', () => {
     );
   });
 
-  it('says what no longer holds of a saved failure', async () => {
+  it('reports which parts of a saved failure no longer apply', async () => {
     const explorer = await open(cfg('Count INVARIANT Small'));
     const path = await explorer.importPath({
       steps: [{}, { state: { x: '9' }, problem: 'Saved.' }],
@@ -379,7 +379,7 @@ describe.skipIf(!hasJava)('expressions', () => {
   });
 });
 
-describe.skipIf(!hasJava)('the code side', () => {
+describe.skipIf(!hasJava)('comparison with the code', () => {
   it.each([
     { kind: 'init', summary: extraInitialState, model: '0', after: { x: '7' } },
     {

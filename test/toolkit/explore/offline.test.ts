@@ -1,4 +1,4 @@
-/** The offline page, opened from a file in Chromium. */
+/** Tests the explorer's offline page, opened from a file in Chromium. */
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -38,7 +38,7 @@ Next == \E n \in Node : Add(n)`;
   return loadExplorerModel({ module: await specIn('Counter', body), cfg, watches });
 }
 
-/** Its second step is wrong. */
+/** Writes a binding whose second step differs from the model. */
 const counterBinding = (name: string, preamble = ''): string =>
   written(
     name,
@@ -126,7 +126,7 @@ describe.skipIf(!hasJava || executablePath === undefined)('an offline page', () 
     expect(problems).toEqual([]);
   });
 
-  it('says so if the binding needs a global of Node', async () => {
+  it('reports that the binding needs a Node global', async () => {
     const binding = counterBinding('global.ts', 'process.cwd();');
     await show(
       'global.html',

@@ -1,4 +1,4 @@
-/** The explorer's page in Chromium, on a real server, spec and binding. */
+/** Tests the explorer's page in Chromium, with a real server, spec and binding. */
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

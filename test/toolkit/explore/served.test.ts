@@ -42,7 +42,7 @@ async function open(
 
 const read = ({ root }: ToyProject, file: string): string => readFileSync(join(root, file), 'utf8');
 
-describe('the code beside the model', suite, () => {
+describe('running the code alongside the model', suite, () => {
   it.each(kinds)('%s: branches, and shows differences, refusals and crashes', async (_, kind) => {
     const onSend = 'if (n === 3) return s.sent.size === 0 ? undefined : process.exit(7);';
     const api = await open(newProject({ stores: '1', onSend }), kind);
@@ -171,7 +171,7 @@ describe('reloading', suite, () => {
     );
   });
 
-  it('follows edits, keeps the last good model, and rejects old nodes', async () => {
+  it('picks up edits, keeps the last good model, and rejects stale nodes', async () => {
     const project = newProject(acceptsOld);
     const api = await open(project, mailKinds.pure);
     const replace = (file: string, text: string) =>
@@ -197,7 +197,10 @@ describe('reloading', suite, () => {
   });
 });
 
-/** The failure message of each test file, in the order of their names; empty if it passed. */
+/**
+ * Returns the failure message of each test file, sorted by file name. It is empty if the file
+ * passed.
+ */
 async function runVitest({ root }: ToyProject): Promise<string[]> {
   const args = [
     'node_modules/vitest/vitest.mjs',

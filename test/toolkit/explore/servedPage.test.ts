@@ -1,4 +1,5 @@
-// What the page needs its server for, in Chromium: running code, reloading and saving.
+// Tests, in Chromium, the features of the page that need its server: running code, reloading and
+// saving.
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -12,7 +12,7 @@ export interface StartedExplorer {
   readonly close: () => Promise<void>;
 }
 
-/** `bisim explore` in this process. By default it runs in the directory of the first path. */
+/** Runs `bisim explore` in this process, by default in the directory of the first path. */
 export async function startExplorer(
   given: string | readonly string[],
   options: Partial<OpenOptions> & { readonly watch?: readonly string[] } = {},
