@@ -1,6 +1,7 @@
 /**
- * Bad input, verb by verb, through the built command line: a clear error with a next step, the
- * right exit code, no stack trace, nothing left behind. The main job has a test of its own.
+ * Gives bad input to each command. Each must print a clear error with a next step, exit with the
+ * right code, show no stack trace and leave no files behind. test/toolkit/verify/badInput.test.ts
+ * has more cases for `verify`.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -39,13 +40,13 @@ interface Expected {
   readonly says?: RegExp;
 }
 
-/** Runs it, and looks at all that must hold of any bad input. */
+/** Runs the command, and checks everything that must hold for any bad input. */
 async function refused(args: readonly string[], { codes, says }: Expected): Promise<CliResult> {
   const before = everything(toy);
   const result = await run(args);
   const said = result.stdout + result.stderr;
   expect(codes, said).toContain(result.exitCode);
-  // What doctor finds stands in a list, each with its remedy below it.
+  // `doctor` prints a list of findings with a remedy below each, instead of a "next:" line.
   expect(said).toMatch(/^\s*next: \S+|^WRONG .*\n(?: {8,}.*\n)+/m);
   if (says !== undefined) expect(said).toMatch(says);
   expect(said).not.toMatch(stack);
@@ -55,7 +56,7 @@ async function refused(args: readonly string[], { codes, says }: Expected): Prom
   return result;
 }
 
-/** Each place of a command line that takes a file. */
+/** Every command-line argument that takes a file. */
 const places: [string, Role, (path: string) => string[]][] = [
   ['check SPEC', 'spec', (path) => ['check', '--', path]],
   ['check --config', 'cfg', (path) => ['check', 'specs/Register.tla', '--config', path]],
@@ -91,14 +92,15 @@ const places: [string, Role, (path: string) => string[]][] = [
   ['verify --config', 'code', (path) => ['verify', '--config', path]],
 ];
 
-it('no verb that takes a file is missing here', async () => {
+it('covers every command that takes a file', async () => {
   const withoutFiles = ['completion', 'fetch', 'init', 'schema', 'worker'];
   const tried = places.map(([, , args]) => args('x')[0] ?? '');
   const verbs = Object.keys(await subcommandsFor(undefined));
   expect([...new Set([...tried, ...withoutFiles])].sort()).toEqual(verbs.sort());
 });
 
-// ITF and recordings that hold nothing fail (1): a check of nothing is no usage to be corrected.
+// An empty ITF trace or recording may exit with 1: checking nothing is a failure, not a usage
+// error.
 const emptyCodes = (role: Role): number[] =>
   role === 'itf' || role === 'recording' ? [1, 2] : [2];
 
@@ -109,13 +111,13 @@ describe.each(places)('%s', (_title, role, args) => {
   it('refuses an empty file', () => {
     return refused(args(`bad/empty${ending}`), { codes: emptyCodes(role) });
   });
-  it('refuses noise', () => refused(args(`bad/noise${ending}`), { codes: [2] }), 300_000);
-  it('reads a file called -x as a file', () => {
+  it('refuses random bytes', () => refused(args(`bad/noise${ending}`), { codes: [2] }), 300_000);
+  it('treats -x as a file name', () => {
     return refused(args(`-x${ending}`), { codes: [2], says: /-x/ });
   });
 });
 
-describe('a command that cannot be read', () => {
+describe('an invalid command line', () => {
   for (const args of [
     ['chek', 'specs/Register.tla'],
     ['check'],
@@ -135,13 +137,13 @@ describe('a command that cannot be read', () => {
     ['replay', 'test/running.ts', '--mode', 'sideways'],
     ['linearize'],
   ]) {
-    it(`says what to do next: ${args.join(' ')}`, () => refused(args, { codes: [2] }));
+    it(`suggests a next step: ${args.join(' ')}`, () => refused(args, { codes: [2] }));
   }
 });
 
 describe('a path with spaces and quotes', () => {
   const folder = 'it\'s a "dir"';
-  it('is checked', async () => {
+  it('works with check', async () => {
     const { exitCode, stdout, stderr } = await run([
       'check',
       `${folder}/Register.tla`,
@@ -150,12 +152,12 @@ describe('a path with spaces and quotes', () => {
     expect(exitCode, stdout + stderr).toBe(0);
     expect(readdirSync(toy.temporary)).toEqual([]);
   });
-  it('is linearized', async () => {
+  it('works with linearize', async () => {
     expect((await run(['linearize', `${folder}/history.jsonl`])).exitCode).toBe(0);
   });
 });
 
-it('a list of faults that is missing, or is none, is refused by linearize', async () => {
+it('linearize refuses a fault list that is missing or malformed', async () => {
   const drawn = ['linearize', history, '--html', 'bad/empty.jsonl', '--faults'];
   await refused([...drawn, 'bad/missing.jsonl'], { codes: [2] });
   await refused([...drawn, 'bad/noise.jsonl'], { codes: [2] });
@@ -166,12 +168,12 @@ describe('a spec in a form that TLC cannot read', () => {
   it.each([
     ['saved as UTF-16', wide],
     ['compressed with gzip', gzipSync],
-  ])('is told to be %s', async (says, save) => {
+  ])('is reported as %s', async (says, save) => {
     const text = readFileSync(join(toy.root, 'specs/Register.tla'), 'utf8');
     writeFileSync(join(toy.root, 'bad/Other.tla'), save(text));
     await refused(['check', 'bad/Other.tla'], { codes: [2], says: new RegExp(says) });
   });
-  it('is a folder beside it, and none is read', async () => {
+  it('is reported as a missing module if it is a folder named like one', async () => {
     mkdirSync(join(toy.root, 'bad/beside/Other.tla'), { recursive: true });
     writeFileSync(
       join(toy.root, 'bad/beside/Lone.tla'),
@@ -182,7 +184,7 @@ describe('a spec in a form that TLC cannot read', () => {
   });
 });
 
-describe('what belongs to another spec', () => {
+describe('input that belongs to another spec', () => {
   const other = ['--config', 'specs/Other.cfg'];
   for (const args of [
     ['check', 'specs/Register.tla'],
@@ -194,22 +196,22 @@ describe('what belongs to another spec', () => {
     ['coverage', 'test/running.ts'],
     ['validate', 'test/running.ts', foreignTrace],
   ]) {
-    it(`is refused, a cfg by ${args[0]}`, () => refused([...args, ...other], { codes: [2] }));
+    it(`${args[0]} refuses the cfg`, () => refused([...args, ...other], { codes: [2] }));
   }
-  it('is refused, a trace by replay', () => {
+  it('replay refuses the trace', () => {
     return refused(['replay', 'test/running.ts', '--trace', foreignTrace], { codes: [1, 2] });
   });
-  it('is refused, a trace by coverage', () => {
+  it('coverage refuses the trace', () => {
     return refused(['coverage', 'test/running.ts', '--trace', foreignTrace], { codes: [1, 2] });
   });
-  it('is refused, a trace by validate', () => {
+  it('validate refuses the trace', () => {
     return refused(['validate', 'test/running.ts', foreignTrace], { codes: [1, 2] });
   });
 });
 
 describe('a binding', () => {
   for (const verb of [['replay'], ['validate'], ['mutate'], ['coverage']]) {
-    it(`that throws when it is loaded is refused by ${verb[0]}`, () => {
+    it(`that throws on import is refused by ${verb[0]}`, () => {
       const files = verb[0] === 'validate' ? [foreignTrace] : [];
       return refused([...verb, 'test/throwsOnLoad.ts', ...files], {
         codes: [2],
@@ -226,19 +228,19 @@ describe('a binding', () => {
     expect(readdirSync(toy.temporary)).toEqual([]);
   };
   it('whose action throws fails its replay', () => violated('test/throws.ts', /in an action/));
-  it('whose subject never answers fails within its time', () => {
+  it('whose subject never responds fails at the step timeout', () => {
     return violated('test/silent.ts', /did not answer|no answer|400 ms/i);
   });
-  it('whose subject does its steps later than it says fails', () => {
+  it('whose subject reports a step before performing it fails', () => {
     return violated('test/outOfOrder.ts', /Apply/);
   });
-  it('that behaves passes the same replay', async () => {
+  it('without a fault passes the same replay', async () => {
     const { exitCode, stdout, stderr } = await run(['replay', 'test/running.ts']);
     expect(exitCode, stdout + stderr).toBe(0);
   });
 });
 
-it('two runs at once in one folder do not meet', async () => {
+it('concurrent runs in one folder do not interfere', async () => {
   const args = ['check', 'specs/MCRegister.tla', '--json', '--no-cache'];
   const both = await Promise.all([toy.run(args, { TLA2TOOLS_JAR: jar }), run(args)]);
   const counts = both.map(({ stdout }) => (JSON.parse(stdout) as { distinct: number }).distinct);
@@ -247,7 +249,7 @@ it('two runs at once in one folder do not meet', async () => {
   expect(readdirSync(toy.temporary)).toEqual([]);
 });
 
-describe('a folder that cannot be written', () => {
+describe('an unwritable folder', () => {
   const mounts: string[] = [];
   const mounted = (name: string, options: string): string | undefined => {
     const folder = join(toy.root, name);
@@ -273,9 +275,9 @@ describe('a folder that cannot be written', () => {
     ['read-only', 'ro'],
     ['full', 'size=4k,nr_inodes=1'],
   ] as const) {
-    it(`is the machine's fault: ${what}`, async ({ skip }) => {
+    it(`is reported as an environment error: ${what}`, async ({ skip }) => {
       const folder = mounted(what, options);
-      if (folder === undefined) return skip('a disk cannot be mounted here: that takes root');
+      if (folder === undefined) return skip('mounting a disk requires root');
       for (const args of writing(folder)) {
         const { exitCode, stdout, stderr } = await run(args);
         expect(exitCode, `${args.join(' ')}\n${stdout}${stderr}`).toBe(3);
@@ -287,9 +289,9 @@ describe('a folder that cannot be written', () => {
     });
   }
 
-  it('is refused as a place for temporary files', async ({ skip }) => {
+  it('is reported if it is the temporary directory', async ({ skip }) => {
     const folder = mounted('small', 'size=16k');
-    if (folder === undefined) return skip('a disk cannot be mounted here: that takes root');
+    if (folder === undefined) return skip('mounting a disk requires root');
     const full = { TMPDIR: folder };
     const { exitCode, stdout, stderr } = await run(
       ['check', 'specs/MCRegister.tla', '--no-cache'],
@@ -319,7 +321,7 @@ describe('Ctrl-C', () => {
     expect(readdirSync(toy.temporary)).toEqual([]);
   };
 
-  it('ends a search that TLC is at: 130, no JVM, no folder left', () => {
+  it('stops a running TLC search with exit code 130, leaving no JVM or folder behind', () => {
     return interrupted(['check', 'specs/Endless.tla'], {});
   });
 
@@ -335,7 +337,7 @@ describe('Ctrl-C', () => {
     ['mutate', 'test/endless.ts'],
     ['validate', 'test/running.ts', 'bad/one.ndjson'],
   ]) {
-    it(`ends ${args.join(' ')} in the same way`, () => {
+    it(`stops ${args.join(' ')} in the same way`, () => {
       return interrupted(args, { JAVA_HOME: join(toy.root, 'endless') });
     });
   }

@@ -1,6 +1,6 @@
 /**
- * What the bad-input matrix runs on: the toy project with files that are not what they are given
- * as, subjects that misbehave, and a look at what a run leaves behind.
+ * The fixture for the bad-input tests: the toy project with invalid files of each kind and
+ * misbehaving bindings, plus helpers that find what a run leaves behind.
  */
 import { execFileSync } from 'node:child_process';
 import { chmodSync, closeSync, mkdirSync, openSync, readdirSync, writeSync } from 'node:fs';
@@ -78,20 +78,23 @@ const files = {
     Apply: `    Apply: (s: Subject, { c }: { c: string }) => {
       const next = apply(s.state, c);
       if (next === undefined) return false;
-      // Says that it is done, and does it after the next step.
+      // Reports success now, but performs the step only after the next one.
       setTimeout(() => step(s, apply(s.state, c)), 50);
       return true;
     },`,
   }),
 };
 
-/** A Java that starts and never ends: what a verb does while TLC works, without TLC's cost. */
+/**
+ * A fake Java that never exits. It keeps a command waiting for TLC, without the cost of running
+ * TLC.
+ */
 const endlessJava = `#!/usr/bin/env node
 if (process.argv.includes('-version')) console.error('openjdk version "17.0.9" 2023-10-17');
 else setInterval(() => {}, 1_000_000);
 `;
 
-/** Endings of the files each role of an argument takes. */
+/** The file extension for each kind of argument. */
 export const endings = {
   spec: '.tla',
   cfg: '.cfg',
@@ -117,7 +120,9 @@ export function badInputProject(): ToyProject {
   return toy;
 }
 
-/** The same bytes each time, with every value and no line that means anything. */
+/**
+ * Writes deterministic pseudorandom bytes, which contain every byte value and no meaningful line.
+ */
 function writeNoise(path: string, bytes: number): void {
   const block = Buffer.alloc(1 << 20);
   let seed = 12_345;
@@ -130,13 +135,13 @@ function writeNoise(path: string, bytes: number): void {
   closeSync(file);
 }
 
-/** All files below the project, but for its cache. */
+/** Lists all files in the project, except its cache and temporary files. */
 export function everything({ root }: ToyProject): string[] {
   const paths = readdirSync(root, { recursive: true }).map(String);
   return paths.filter((path) => !/^(cache|tmp)(\/|$)/.test(path)).sort();
 }
 
-/** Processes of Java whose command line names the folder. */
+/** Lists the Java processes whose command line mentions the folder. */
 export function jvmsOf(folder: string): string[] {
   const listed = execFileSync('ps', ['-eo', 'args'], { encoding: 'utf8' });
   return listed.split('\n').filter((line) => line.includes(folder) && line.includes('java'));

@@ -1,4 +1,4 @@
-/** The command line itself: help, flags, exit codes. */
+/** Tests the command line itself: help, flags and exit codes. */
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -12,7 +12,7 @@ beforeAll(() => {
 afterAll(() => toy.remove());
 
 describe('bisim', () => {
-  it('explains itself and its verbs, with an example', async () => {
+  it('prints help for itself and its commands, with an example', async () => {
     const general = await toy.run(['--help']);
     expect([general.exitCode, general.stderr]).toEqual([0, '']);
     expect(general.stdout).toContain('verify');
@@ -22,7 +22,7 @@ describe('bisim', () => {
     expect(verb.stdout).toContain('--no-cache');
   });
 
-  it('says its version', async () => {
+  it('prints its version', async () => {
     const { exitCode, stdout } = await toy.run(['--version']);
     expect([exitCode, /^\d+\.\d+\.\d+$/m.test(stdout)]).toEqual([0, true]);
   });
@@ -35,14 +35,14 @@ describe('bisim', () => {
     });
   });
 
-  it('ends with its own code where whoever reads it stops before the end', () => {
+  it('keeps its exit code if the reader of its output closes the pipe early', () => {
     const cli = fileURLToPath(new URL('../../dist/conformance/cli.js', import.meta.url));
     const piped = `"$0" "$1" schema | true; echo "\${PIPESTATUS[0]}"`;
     const said = execFileSync('bash', ['-c', piped, process.execPath, cli], { encoding: 'utf8' });
     expect(said).toBe('0\n');
   });
 
-  it.each(['SIGINT', 'SIGTERM'])('reports a %s that arrives while it is loaded', async (name) => {
+  it.each(['SIGINT', 'SIGTERM'])('reports a %s that arrives during startup', async (name) => {
     toy.write({
       'hooks.mjs': `export function resolve(specifier, context, next) {
         if (specifier.endsWith('runCommandLine.js')) process.kill(process.pid, '${name}');
@@ -61,14 +61,14 @@ describe('bisim', () => {
     ['verify', '--tier', 'slow'],
     ['verify', 'x'],
   ]) {
-    it(`ends with 2 on: ${args.join(' ')}`, async () => {
+    it(`exits with 2 on: ${args.join(' ')}`, async () => {
       const { exitCode, stdout, stderr } = await toy.run(args);
       expect([exitCode, stdout]).toEqual([2, '']);
       expect(stderr).not.toBe('');
     });
   }
 
-  it('ends with 2 where there is no config, and says how to write one', async () => {
+  it('exits with 2 if there is no config, and explains how to write one', async () => {
     const { exitCode, stderr } = await toy.run(['verify', '--config', 'no.config.ts']);
     expect(exitCode).toBe(2);
     expect(stderr).toMatch(/no\.config\.ts\nnext: /);

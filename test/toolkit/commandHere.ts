@@ -1,6 +1,7 @@
 /**
- * A command line run in this process: as the built one, but for what only a process shows (signals,
- * the end by itself, a whole machine's disk). One at a time, for it takes over what a process has one of.
+ * Runs a command line in this process. It behaves like the built CLI, except for what needs a
+ * separate process, such as signals and exiting. Calls must not overlap, because each replaces the
+ * process's working directory, environment and output streams.
  */
 import { runCommandLine } from '../../conformance/commands/runCommandLine.ts';
 import type { CliResult, ToyProject } from './toyProject.ts';

@@ -1,4 +1,4 @@
-/** Configs and tables: what is read, and what is refused with a next step. */
+/** Tests loading configs and manifests, and that invalid ones are refused with a next step. */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -52,7 +52,7 @@ const load = async (change: Record<string, unknown> = {}) => {
 };
 
 describe('a project', () => {
-  it('takes no spec for part of a model because a comment speaks of it', async () => {
+  it('does not treat a spec as part of a model just because a comment mentions it', async () => {
     const { models } = await load({
       'bisim.config.ts': config([{ specs: 'specs', binding: ['lock.ts', 'queue.ts'] }]),
       'queue.ts': binding.replaceAll('lock', 'queue').replace('Lock', 'Queue'),
@@ -62,7 +62,7 @@ describe('a project', () => {
     expect(models[0]?.binding?.path).toBe(join(root, 'lock.ts'));
   });
 
-  it('ties models to their bindings and mutants to their models', async () => {
+  it('links models to their bindings and mutants to their models', async () => {
     const { models, mutants } = await load();
     expect(models.map(({ name, binding: bound }) => [name, bound?.path])).toEqual([
       ['MCLock', join(root, 'lock.ts')],
@@ -72,12 +72,12 @@ describe('a project', () => {
     ]);
   });
 
-  it('is found from a folder below', async () => {
+  it('is found from a subfolder', async () => {
     await load();
     expect(findConfig(join(root, 'specs'))).toBe(join(root, 'bisim.config.ts'));
   });
 
-  it('has another hash when a module its model extends changes, or its cfg', async () => {
+  it('changes the hash of a model when its cfg or a module that it extends changes', async () => {
     const hashOf = async (change: Record<string, unknown>): Promise<string | undefined> =>
       (await load(change)).models[0]?.hash;
     const before = await hashOf({});
@@ -88,25 +88,25 @@ describe('a project', () => {
     expect(await hashOf({ 'specs/MCLock.cfg': 'SPECIFICATION Spec \n' })).not.toBe(before);
   });
 
-  it('has another binding hash when a file the binding imports changes', async () => {
+  it('changes the hash of a binding when a file that it imports changes', async () => {
     const importing = { 'lock.ts': `import './code.ts';\n${binding}` };
     const hashOf = async (code: string): Promise<string | undefined> =>
       (await load({ ...importing, 'code.ts': code })).models[0]?.binding?.hash;
     expect(await hashOf('export const a = 1;')).not.toBe(await hashOf('export const a = 2;'));
   });
 
-  it('knows code that may read more than it imports', async () => {
+  it('detects code that may read files other than its imports', async () => {
     const { models } = await load({ 'lock.ts': `import 'node:fs';\n${binding}` });
     expect(models[0]?.binding?.closure.opaque).toContain('node:fs');
   });
 });
 
 const refused: [string, Record<string, unknown>, string][] = [
-  ['rooms are missing', { 'bisim.config.ts': 'export default {};\n' }, 'rooms'],
+  ['the key rooms is missing', { 'bisim.config.ts': 'export default {};\n' }, 'rooms'],
   ['a key is misspelt', { 'bisim.config.ts': config([{ spec: 'specs' }]) }, 'spec'],
   ['the config does not parse', { 'bisim.config.ts': 'export default {{;\n' }, 'cannot be loaded'],
-  ['a table is no JSON', { 'specs/models.json': '{' }, 'models.json'],
-  ['a table has no models', { 'specs/models.json': { models: [] } }, 'models'],
+  ['a manifest is not valid JSON', { 'specs/models.json': '{' }, 'models.json'],
+  ['a manifest has no models', { 'specs/models.json': { models: [] } }, 'models'],
   [
     'a cfg is missing',
     { 'specs/models.json': { models: [{ ...model, cfg: 'No.cfg' }] } },
@@ -117,9 +117,9 @@ const refused: [string, Record<string, unknown>, string][] = [
     { 'specs/models.json': { models: [{ ...model, model: 'No' }] } },
     'No.tla',
   ],
-  ['two models have one name', { 'specs/models.json': { models: [model, model] } }, 'MCLock'],
+  ['two models have the same name', { 'specs/models.json': { models: [model, model] } }, 'MCLock'],
   [
-    'a binding binds another spec',
+    'a binding names a missing spec',
     { 'lock.ts': binding.replace('Lock.tla', 'Gone.tla') },
     'Gone.tla',
   ],
@@ -130,7 +130,7 @@ const refused: [string, Record<string, unknown>, string][] = [
     'MCLock',
   ],
   [
-    'a mutant names no model',
+    'a mutant names an unknown model',
     {
       'specs/mutants.json': [{ ...(project['specs/mutants.json'] as object[])[0], killedBy: 'No' }],
     },
@@ -143,7 +143,7 @@ const refused: [string, Record<string, unknown>, string][] = [
   ],
 ];
 
-describe('a project is refused, with a next step, where', () => {
+describe('a project is refused, with a next step, if', () => {
   for (const [title, change, words] of refused) {
     it(title, async () => {
       const error: unknown = await load(change).then(
@@ -165,7 +165,10 @@ describe('docs/bisim/reference/config.md', () => {
     new URL('../../docs/bisim/reference/config.md', import.meta.url),
     'utf8',
   );
-  /** By field: the last cell of its row in the table with this head. */
+  /**
+   * Maps each field to its documented default: the last cell of its row in the table with this
+   * heading.
+   */
   const rows = (head: string): Record<string, string> => {
     const [, table = ''] = page.split(new RegExp(`^\\| ${head} .*$`, 'm'));
     const lines = table.split('\n\n')[0]!.matchAll(/^\| `(\w+)` .*\| (.*?) +\|$/gm);
@@ -176,7 +179,7 @@ describe('docs/bisim/reference/config.md', () => {
     ['Field', configSchema, { rooms: [{ specs: 'specs' }] }],
     ['Entry field', configSchema.shape.rooms.element, { specs: 'specs' }],
     ['Model field', modelRow, { model: 'Lock', cfg: 'Lock.cfg', mode: 'check' }],
-  ])('has each %s, and what it is where it is left out', (head, schema, needed) => {
+  ])('lists each %s with its default', (head, schema, needed) => {
     const told = rows(head);
     expect(Object.keys(told).sort()).toEqual(Object.keys(schema.shape).sort());
     const read = schema.parse(needed) as Record<string, unknown>;
@@ -187,7 +190,7 @@ describe('docs/bisim/reference/config.md', () => {
     }
   });
 
-  it('shows a config that is one', () => {
+  it('shows a valid config', () => {
     const [, text = ''] = /```ts\n([^]*?)```/.exec(page) ?? [];
     const given: unknown = new Function(`return ${/defineConfig\(([^]*)\);/.exec(text)?.[1]}`)();
     expect(configSchema.safeParse(given).error).toBeUndefined();

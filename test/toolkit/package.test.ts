@@ -1,4 +1,5 @@
-// The package as a stranger has it: packed, installed elsewhere, and used by the guide, literally.
+// Tests the package as a user gets it: packed, installed in another folder, and run with the
+// guide's exact commands.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import {
@@ -26,15 +27,18 @@ import { refuseOldBuild } from './toyProject.ts';
 const repository = fileURLToPath(new URL('../..', import.meta.url));
 const bin = (name: string): string => join(repository, 'node_modules/.bin', name);
 const installMs = 300_000;
-/** The guide's commands start Node and npm some forty times: minutes, where others share the machine. */
+/**
+ * The guide's commands start Node and npm about forty times, which takes minutes on a shared
+ * machine.
+ */
 const guideMs = 900_000;
 
 let folder = '';
 let tarball = '';
-/** Installed without dev dependencies. */
+/** A project in which the package is installed without dev dependencies. */
 let production = '';
 
-/** Packages that are in npm's cache are not asked for again. */
+/** Keeps npm quiet, and makes it use cached packages instead of fetching them again. */
 const quiet = {
   ...{ CI: '1', NO_COLOR: '1', npm_config_prefer_offline: 'true' },
   ...{ npm_config_audit: 'false', npm_config_fund: 'false', npm_config_update_notifier: 'false' },
@@ -73,7 +77,10 @@ function megabytes(path: string): number {
   return bytes(path) / 2 ** 20;
 }
 
-/** An example of the repository as a project of a stranger: `bisim` is a package. */
+/**
+ * Copies one of the repository's examples into a standalone project, which imports `bisim` as a
+ * package.
+ */
 function copyExample(name: string, target: string): void {
   mkdirSync(target);
   const from = join(repository, 'test/toolkit/examples', name);
@@ -119,7 +126,7 @@ beforeAll(() => {
 afterAll(() => rmSync(folder, { recursive: true, force: true, maxRetries: 3 }));
 
 describe('the packed package', () => {
-  it('takes at most 60 MB, and holds no sources, maps or build records', () => {
+  it('is at most 60 MB, and contains no sources, source maps or build info', () => {
     expect(megabytes(join(production, 'node_modules'))).toBeLessThanOrEqual(60);
     const listed = execFileSync('tar', ['-tzf', tarball], { encoding: 'utf8' }).trim().split('\n');
     const meant = [
@@ -152,7 +159,7 @@ describe('the packed package', () => {
     expect(exported.filter(({ documented }) => !documented)).toEqual([]);
   });
 
-  it('is what publint and attw accept', () => {
+  it('passes publint and attw', () => {
     const lint = run(bin('publint'), ['run', '--strict', tarball], repository);
     expect(lint.exit, lint.out + lint.err).toBe(0);
     const types = run(
@@ -173,26 +180,26 @@ describe('the packed package', () => {
     expect(out.trim()).toBe('true,true,false');
   });
 
-  it('runs without dev dependencies: help, version, schemas, and every entry but that of vitest', () => {
+  it('runs without dev dependencies: help, version, schemas, and every entry point except vitest', () => {
     expect(bisim('--help').out).toContain('verify');
     expect(bisim('--version').out.trim()).toBe('0.2.0');
     expect(JSON.parse(bisim('schema').out)).toHaveProperty('$schema');
     const names =
-      "Promise.all(['bisim', 'bisim/client', 'bisim/history', 'bisim/recorder'].map((name) => import(name))).then((all) => console.log(all.map((one) => Object.keys(one).length > 3).join()))";
+      "Promise.all(['bisim', 'bisim/client', 'bisim/history', 'bisim/recorder'].map((name) => import(name))).then((all) => console.log(all.map((entry) => Object.keys(entry).length > 3).join()))";
     expect(run(process.execPath, ['--input-type=module', '-e', names], production).out.trim()).toBe(
       'true,true,true,true',
     );
-    const reports = "import('bisim/availability').then((one) => console.log(Object.keys(one)))";
+    const reports = "import('bisim/availability').then((entry) => console.log(Object.keys(entry)))";
     expect(run(process.execPath, ['-e', reports], production).out).toContain('reportAvailability');
-    // The process must also end by itself once the server is closed.
+    // The process must also exit by itself once the server is closed.
     const serves =
-      "import('bisim/triad').then((one) => one.startTestServer()).then((server) => server.close().then(() => console.log(server.endpoint)))";
+      "import('bisim/triad').then((triad) => triad.startTestServer()).then((server) => server.close().then(() => console.log(server.endpoint)))";
     expect(run(process.execPath, ['-e', serves], production).out).toContain('http://127.0.0.1:');
     const triad = join(production, 'node_modules/.bin/triad');
     expect(run(triad, ['--help'], production).out).toContain('Run a complete region');
   });
 
-  it.skipIf(!hasJava)('has the specs that triad node --held holds its steps to', () => {
+  it.skipIf(!hasJava)('includes the specs that triad node --held checks its steps against', () => {
     const script = `import { createOracle } from 'bisim';
       import { validationTargets } from './node_modules/bisim/dist/src/recorded/validationTargets.js';
       for (const { name, spec } of validationTargets) {
@@ -216,7 +223,7 @@ describe('the packed package', () => {
     expect(out).toMatch(/thrown by \S+ \([^)]*dist\/quick\//);
   });
 
-  it('loads ten files at most to check a short history, and all that a bad one needs', () => {
+  it('loads at most ten files to check a short history, and still explains a bad one', () => {
     const put = '{"process":1,"op":"put","key":"k","value":1,"invoke":0,"return":1,"status":"ok"}';
     const get = '{"process":1,"op":"get","key":"k","result":2,"invoke":2,"return":3,"status":"ok"}';
     writeFileSync(join(production, 'good.jsonl'), `${put}\n`);
@@ -242,7 +249,7 @@ describe('the packed package', () => {
   });
 
   it.skipIf(!hasJava)(
-    'verifies an example there, and says what code mutants need',
+    'verifies an installed example, and explains what code mutation requires',
     () => {
       const verified = bisim('verify', '--config', 'twoPhase/bisim.config.ts', '--json');
       expect(JSON.parse(verified.out), verified.err).toMatchObject({ verdict: 'ok' });
@@ -319,7 +326,7 @@ describe.skipIf(!hasJava)('every subcommand of the installed package, with every
 
   it.each(commands)('%s', expectReports);
 
-  it('prove, once the project of the spec has the optional solver', () => {
+  it('prove, once the optional solver is installed in the project of the spec', () => {
     const args = ['proof/TwoPhase.tla', '--invariant=TypeOK', '--property=TypeOK'];
     const project = join(production, 'proof');
     copyExample('twoPhase', project);
@@ -350,14 +357,14 @@ describe.skipIf(!hasJava)('every subcommand of the installed package, with every
   });
 });
 
-describe('the tarball that init puts into a project', () => {
+describe('the tarball that init adds to a project', () => {
   function unpack(input: Buffer): string {
     const target = mkdtempSync(join(folder, 'unpacked-'));
     execFileSync('tar', ['-xzf', '-', '-C', target], { input });
     return target;
   }
 
-  it('has the content of npm pack, from a clone and from an installed package', () => {
+  it('has the same contents as npm pack, from a clone and from an installed package', () => {
     const expected = unpack(readFileSync(tarball));
     for (const root of [repository, join(production, 'node_modules/bisim')]) {
       const difference = run('diff', ['-rq', expected, unpack(packTarball(root))], folder);
@@ -377,7 +384,7 @@ describe('the guide', () => {
       .join('\n');
 
   it.skipIf(!hasJava)(
-    'works from an empty folder with the tarball, each command as it is written',
+    'works from an empty folder with the tarball, with each command as written',
     () => {
       const project = join(folder, 'my-protocol');
       mkdirSync(project);
@@ -400,7 +407,10 @@ describe('the guide', () => {
     guideMs,
   );
 
-  /** Of the project that the guide has left: its suite and doctor look at its generated types. */
+  /**
+   * In the project that the guide created, checks that the suite and `doctor` both detect stale
+   * generated types.
+   */
   function staleTypes(project: string): void {
     const types = join(project, 'specs/Lock.types.ts');
     const made = readFileSync(types, 'utf8');
@@ -417,7 +427,7 @@ describe('the guide', () => {
   }
 
   it.skipIf(!hasJava)(
-    'gives commands for CI that a runner can give, and so does the workflow that init writes',
+    'has CI commands that run successfully, as does the workflow that init writes',
     () => {
       const project = join(folder, 'my-protocol');
       const pages = [
@@ -448,7 +458,7 @@ describe('the examples', () => {
       .trimEnd()
       .split('\n').length;
 
-  it('bind in at most 25 lines code of at most 150', () => {
+  it('have at most 25 lines of binding and 150 lines of code', () => {
     const code = {
       twoPhase: ['twoPhase.ts'],
       termination: ['termination.ts'],

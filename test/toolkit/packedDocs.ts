@@ -1,4 +1,4 @@
-/** Checks on the documentation of an installed copy of the package. */
+/** Helpers that check the documentation of an installed copy of the package. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import ts from 'typescript';

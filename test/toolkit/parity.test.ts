@@ -51,7 +51,7 @@ interface Row {
   readonly code?: 'running' | 'adapter';
   /** A replacement in the spec. */
   readonly spec?: readonly [string, string];
-  /** More lines of the cfg, from its line 3. */
+  /** Additional lines for the cfg, starting at its line 3. */
   readonly cfg?: string;
   /** Replaces the expression that implements `Raise`. */
   readonly raise?: string;
@@ -74,7 +74,10 @@ const replayers = ['replay', 'mutate', 'verify', 'vitest', 'library'] as const;
 const searchers = ['check', 'graph', ...replayers] as const;
 const all = [...searchers, 'simulate', 'types', 'validate', 'explore'] as const;
 
-/** Stateful code gets the same four rows as a running binding and behind an adapter. */
+/**
+ * Returns four rows for stateful code, which is attached as a running binding or through an
+ * adapter.
+ */
 function statefulRows(code: 'running' | 'adapter', entries: readonly EntryPoint[]): Row[] {
   const row = (title: string, more: Partial<Row>): Row => ({
     title: `${code} code that ${title}`,
@@ -93,7 +96,7 @@ function statefulRows(code: 'running' | 'adapter', entries: readonly EntryPoint[
     row('takes a forbidden step', {
       raise: 'level + 1',
       says: ['the code can do Raise here, the model cannot', 'level < 3'],
-      // The trace that Vitest gives an adapter does not say what the model forbids.
+      // Vitest gives an adapter a trace, which cannot show which steps the model forbids.
       appliesTo: entries.filter((entry) => code === 'running' || entry !== 'vitest'),
     }),
     row('never answers', {
@@ -333,8 +336,8 @@ describe.skipIf(!hasJava)('every entry point gives the same result', () => {
   beforeAll(async () => {
     folder = realpathSync(mkdtempSync(join(tmpdir(), 'bisim-parity-')));
     const [cache, temporary] = [join(folder, 'cache'), join(folder, 'tmp')];
-    for (const each of [cache, temporary, cacheFolder('classes')])
-      mkdirSync(each, { recursive: true });
+    for (const directory of [cache, temporary, cacheFolder('classes')])
+      mkdirSync(directory, { recursive: true });
     // Java's class archive takes longer to write than most of these runs.
     symlinkSync(cacheFolder('classes'), join(cache, 'classes'));
     symlinkSync(join(repository, 'node_modules'), join(folder, 'node_modules'));
@@ -344,7 +347,8 @@ describe.skipIf(!hasJava)('every entry point gives the same result', () => {
     vi.stubEnv('BISIM_CACHE', cache);
     for (const [index, row] of chosen.entries()) {
       const root = join(folder, `row${index}`);
-      // The rows before it have cached its graph, so only the code runs against the short limit.
+      // Earlier rows have cached this row's graph, so the short limit applies only to running the
+      // code.
       const timeout = row.verdict === 'inconclusive' ? 5 : 120;
       const exec =
         row.code === 'adapter' ? `${shellWord(process.execPath)} adapter.mjs` : undefined;

@@ -1,4 +1,6 @@
-/** Every entry point of the toolkit, as a function from a project to an exit code and a text. */
+/**
+ * Wraps every entry point of the toolkit as a function from a project to an exit code and output.
+ */
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -26,7 +28,7 @@ export interface Project {
 
 export interface Observation {
   readonly exitCode: number | null;
-  /** Everything that the user can read. */
+  /** All the output that the user sees. */
   readonly text: string;
 }
 
@@ -45,7 +47,10 @@ const command =
     return { exitCode, text: stdout + stderr };
   };
 
-/** An exception of the library is what a command prints as its error. */
+/**
+ * Converts an exception from the library into the exit code and message that a command would
+ * report.
+ */
 async function orError(work: () => Promise<Observation>): Promise<Observation> {
   try {
     return await work();
@@ -74,7 +79,10 @@ function library({ root, timeout }: Project): Promise<Observation> {
   });
 }
 
-/** Does what a user of the page would: searches for a violation, and turns the dial up with the code. */
+/**
+ * Does what a user of the page would: searches for a violation, then repeats Raise against the
+ * code.
+ */
 function explore({ root: cwd, exec }: Project): Promise<Observation> {
   return orError(async () => {
     const { signal } = new AbortController();
@@ -116,7 +124,9 @@ interface VitestReport {
   }[];
 }
 
-/** Runs the suites of all these projects in one process, because its start costs more than they do. */
+/**
+ * Runs the suites of all projects in one process, because starting Vitest costs more than they do.
+ */
 export async function runVitest(
   folder: string,
   projects: readonly Project[],
@@ -164,7 +174,7 @@ if (exec) it('follows', () => replayTrace({ spec: '${spec}', exec }, { vars: ['l
 else conformanceSuite(dial, { timeoutMs: ${timeout * 1_000} });
 `;
 
-/** All but Vitest, which runs once for the whole table. */
+/** Every entry point except Vitest, which runs once for all rows. */
 export const entryPoints = {
   check: command('check', spec),
   simulate: command('simulate', spec, '--num', '20', '--depth', '12'),

@@ -1,5 +1,6 @@
 /**
- * The parsers against damaged inputs. BISIM_LONG=1 gives each a million; BISIM_SEED repeats a run.
+ * Fuzzes the parsers with corrupted inputs. BISIM_LONG=1 gives each parser a million inputs, and
+ * BISIM_SEED repeats a run.
  */
 import { describe, expect, it } from 'vitest';
 import { FrameReader } from '../../conformance/tlc/frames.ts';
@@ -12,9 +13,9 @@ const isLong = process.env['BISIM_LONG'] === '1';
 const runs = isLong ? 1_000_000 : 500;
 const seed = Number(process.env['BISIM_SEED'] ?? (isLong ? process.pid : 1));
 
-describe('a damaged input', () => {
+describe('a corrupted input', () => {
   for (const [name, target] of Object.entries(targets)) {
-    it(`is read or refused in time, among ${name} (seed ${seed})`, { timeout: 14_400_000 }, () => {
+    it(`is parsed or rejected quickly by the parser of ${name} (seed ${seed})`, { timeout: 14_400_000 }, () => {
       const { inputs, refused, slowest, broken } = fuzzParser(target, runs, seed);
       if (isLong) {
         process.stdout.write(`${name}: ${inputs} inputs, ${refused} refused, seed ${seed}, `);
@@ -22,21 +23,21 @@ describe('a damaged input', () => {
       }
       expect(broken).toEqual([]);
       expect(inputs).toBe(runs);
-      // A target that refuses nothing, or everything, is not being fuzzed.
+      // If a target rejects no input or every input, the fuzzer is not exercising it.
       if (name !== 'TLC output') expect(refused).toBeGreaterThan(runs / 10);
       expect(refused).toBeLessThan(runs);
     });
   }
 });
 
-/** CPU seconds that reading takes. */
+/** Returns the CPU time that a parse takes, in seconds. */
 function cpuSeconds(read: () => void): number {
   const before = process.cpuUsage();
   read();
   return process.cpuUsage(before).user / 1e6;
 }
 
-function refused(read: () => unknown): string {
+function errorCodeOf(read: () => unknown): string {
   try {
     read();
   } catch (error) {
@@ -45,7 +46,7 @@ function refused(read: () => unknown): string {
   return 'nothing';
 }
 
-describe('what fuzzing found', () => {
+describe('regressions found by fuzzing', () => {
   const output = (code: number, severity: number, text: string): void => {
     const reader = new TlcReader();
     const frames = new FrameReader((event) => reader.take(event));
@@ -68,18 +69,18 @@ describe('what fuzzing found', () => {
     ['a line of opening brackets', () => output(2217, 4, `1: <A${'('.repeat(300_000)}`)],
     ['coverage of opening brackets', () => output(2772, 0, `<A${'('.repeat(300_000)}`)],
   ] as const) {
-    it(`is read in time: ${title} in TLC's output`, () => {
+    it(`parses ${title} in TLC's output quickly`, () => {
       expect(cpuSeconds(run)).toBeLessThan(1);
     });
   }
 
-  it('is bounded: intervals of a value together', () => {
+  it('limits the total size of the intervals in a value', () => {
     const text = `<<${Array.from({ length: 40 }, () => '1..99999').join(', ')}>>`;
-    expect(refused(() => new ValueTable().parse(text))).toBe('too-large');
+    expect(errorCodeOf(() => new ValueTable().parse(text))).toBe('too-large');
   });
 
-  it('is bounded: the digits of an integer', () => {
-    expect(refused(() => new ValueTable().parse('7'.repeat(10_001)))).toBe('too-large');
+  it('limits the number of digits in an integer', () => {
+    expect(errorCodeOf(() => new ValueTable().parse('7'.repeat(10_001)))).toBe('too-large');
     expect(new ValueTable().parse('7'.repeat(10_000))).toBeGreaterThan(0);
   });
 });

@@ -1,7 +1,10 @@
 /**
- * Fuzzing of the parsers. What must hold of every input: it is read, or it is refused by the
- * parser's own error; it takes less than a second of CPU time; and what was read before and after it
- * is read the same.
+ * A fuzzer for the parsers.
+ *
+ * Invariants:
+ * - Every input is either parsed or rejected with the parser's own error type.
+ * - Parsing an input takes less than a second of CPU time.
+ * - An input does not affect how earlier or later inputs are parsed.
  */
 import { DotReader } from '../../conformance/graph/readDot.ts';
 import { GraphError } from '../../conformance/graph/graphError.ts';
@@ -20,7 +23,7 @@ import * as inputs from './parserFuzzInputs.ts';
 
 export interface FuzzTarget {
   readonly valid: (random: Random) => string;
-  /** Reads the input; `random` may decide how it is cut into chunks. */
+  /** Parses the input. `random` may decide how it is split into chunks. */
   readonly read: (bytes: Uint8Array, random: Random) => void;
   readonly isRefusal: (error: unknown) => boolean;
 }
@@ -36,7 +39,10 @@ function inChunks(bytes: Uint8Array, random: Random, push: (chunk: Uint8Array) =
   }
 }
 
-/** One table for some inputs: what a refused value leaves behind must not harm the next. */
+/**
+ * Shares one value table among many inputs, to check that a rejected value leaves nothing behind
+ * that harms the next.
+ */
 class SharedTable {
   private table = new ValueTable();
   private uses = 0;
@@ -59,14 +65,14 @@ function readValue(bytes: Uint8Array): void {
     }
   } finally {
     const known = '[a |-> {1, <<2>>}, b |-> (x :> "y")]';
-    if (table.format(table.parse(known)) !== known) throw new Error('the table is spoilt');
+    if (table.format(table.parse(known)) !== known) throw new Error('the value table is corrupted');
   }
 }
 
 function readItfFile(bytes: Uint8Array): void {
   const trace = readItf(text(bytes), { values: forTraces.next(), modelValues: ['Null'] });
   const written = writeItf(trace);
-  if (writeItf(readItf(written)) !== written) throw new Error(`another trace: ${written}`);
+  if (writeItf(readItf(written)) !== written) throw new Error(`the trace does not round-trip: ${written}`);
 }
 
 function readDump(bytes: Uint8Array, random: Random): void {
@@ -82,7 +88,7 @@ function readOutput(bytes: Uint8Array, random: Random): void {
   frames.end();
   const { verdict } = reader.finish(random(2) === 0 ? 0 : 12);
   if (verdict === 'ok' && !/2193|2210|2209|2186/.test(text(bytes)))
-    throw new Error('ok out of nothing');
+    throw new Error('the verdict is ok without a completion message');
 }
 
 function readHistoryLines(bytes: Uint8Array): void {
@@ -138,9 +144,9 @@ export const targets: Readonly<Record<string, FuzzTarget>> = {
 export interface ParserFuzz {
   readonly inputs: number;
   readonly refused: number;
-  /** Of one input, in milliseconds of CPU time. */
+  /** The slowest input, with its CPU time in milliseconds. */
   readonly slowest: { readonly ms: number; readonly seed: number };
-  /** The first inputs that broke a rule. */
+  /** Describes the first few inputs that violated an invariant. */
   readonly broken: readonly string[];
 }
 
@@ -168,7 +174,7 @@ export function fuzzParser(target: FuzzTarget, runs: number, seed: number): Pars
   return { inputs: runs, refused, slowest, broken };
 }
 
-/** The input of one seed: the same each time, so that a finding can be repeated. */
+/** Generates the input for a seed. It is deterministic, so that a finding can be reproduced. */
 export function inputOf(
   target: FuzzTarget,
   seed: number,
@@ -178,7 +184,7 @@ export function inputOf(
   const isDamaged = random(20) > 0;
   const made = isDamaged ? inputs.damaged(random, valid, target.valid(random)) : valid;
   const bytes = new Uint8Array(Buffer.from(made, 'utf8'));
-  // Bytes that are no UTF-8 at all.
+  // Sometimes also overwrite a raw byte, which may make the input invalid UTF-8.
   if (isDamaged && random(8) === 0 && bytes.length > 0) bytes[random(bytes.length)] = random(256);
   return { bytes, random, isDamaged };
 }

@@ -1,6 +1,7 @@
 /**
- * Inputs for the parsers that read what others wrote: right ones, made from a seed, and damaged
- * ones: bytes flipped, pieces cut, doubled and put elsewhere, huge numbers, deep nesting.
+ * Generates inputs for the parsers of external formats. Valid inputs are derived from a seed.
+ * Corrupted ones have changed characters, deleted, repeated or spliced fragments, huge numbers or
+ * deep nesting.
  */
 import type { Random } from './history/generator.ts';
 
@@ -8,7 +9,7 @@ export const pick = <T>(random: Random, from: readonly T[]): T => from[random(fr
 
 const atoms = ['a1', 'Null', 'TRUE', 'FALSE', '0', '-7', '42', '"a"', '"q\\"u\\\\\\n"', '1..3'];
 
-/** A value as TLC prints it. */
+/** Generates a value as TLC prints it. */
 export function valueText(random: Random, depth = 3): string {
   const many = (make: () => string, joint: string): string =>
     Array.from({ length: 1 + random(3) }, make).join(joint);
@@ -31,7 +32,7 @@ export function valueText(random: Random, depth = 3): string {
   }
 }
 
-/** A value of ITF. */
+/** Generates an ITF value. */
 export function itfText(random: Random, depth = 3): string {
   const list = (): string =>
     Array.from({ length: random(4) }, () => itfText(random, depth - 1)).join(',');
@@ -225,7 +226,7 @@ const openings = [
 
 const digits = (random: Random): string => '9'.repeat(pick(random, [1, 16, 17, 400, 20_000]));
 
-/** Some damage, once or a few times. `other`: a text to take pieces of. */
+/** Applies one to four corruptions. `other` is a text to splice fragments from. */
 export function damaged(random: Random, text: string, other: string): string {
   let now = text;
   for (let times = 1 + random(4); times > 0; times--) now = damagedOnce(random, now, other);
@@ -237,7 +238,8 @@ function damagedOnce(random: Random, text: string, other: string): string {
   const to = at + random(Math.min(40, text.length - at + 1));
   const put = (piece: string, from = at, until = at): string =>
     text.slice(0, from) + piece + text.slice(until);
-  // Deep nesting is dear: seldom, and still some hundred times in a million.
+  // Deep nesting is expensive, so it is rare, but still occurs several hundred times in a million
+  // inputs.
   const kind = random(3_000) === 0 ? 8 : random(8);
   switch (kind) {
     case 0:

@@ -1,4 +1,5 @@
-// Whether this machine can run TLC: tests that start it are skipped, by name, where Java is missing.
+// Detects whether this machine can run TLC. Tests that start it are reported as skipped if Java is
+// missing.
 
 import { fileURLToPath } from 'node:url';
 import { findJava } from '../../conformance/tlc/java.ts';
@@ -9,7 +10,7 @@ export const hasJava = await findJava().then(
   () => false,
 );
 
-/** The jar the tests run, fetched on first use. */
+/** Returns the TLC jar that the tests run, fetching it on first use. */
 export const presentJar = (): Promise<Jar> => getJar();
 
 export const specs = fileURLToPath(new URL('./specs/', import.meta.url));

@@ -1,4 +1,5 @@
-// Which compilers this machine has. Tests of adapters are skipped, by name, where theirs is missing.
+// Detects the installed compilers. An adapter's tests are reported as skipped if its compiler is
+// missing.
 
 import { spawnSync } from 'node:child_process';
 

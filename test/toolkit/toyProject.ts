@@ -1,7 +1,7 @@
 /**
- * A small project for the tests of the main job: a register that clients write in two steps,
- * its model, its code, a binding and mutants; written to a folder of its own, and run by the
- * built command line.
+ * A small project for end-to-end tests of the toolkit: a register that clients write in separate
+ * steps, with its model, code, binding and mutants. It is written to a temporary folder and run
+ * with the built command line.
  */
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
@@ -130,11 +130,11 @@ type Content = string | object;
 
 export class ToyProject {
   readonly root: string;
-  /** Where runs may leave temporary files: empty after each. */
+  /** The directory for temporary files, which must be empty after each run. */
   readonly temporary: string;
   readonly cache: string;
 
-  /** With a cache of its own, unless it shares another project's. */
+  /** The project gets its own cache unless `cache` names one to share. */
   constructor(change: Readonly<Record<string, Content>> = {}, cache?: string) {
     this.root = mkdtempSync(join(tmpdir(), 'bisim-toy-'));
     this.temporary = join(this.root, 'tmp');
@@ -144,7 +144,9 @@ export class ToyProject {
     this.write({ ...toyFiles, ...change });
   }
 
-  /** Java's archive of TLC's classes is the machine's: to write it takes longer than most runs here. */
+  /**
+   * Shares the machine's class archive for TLC, since writing it takes longer than most test runs.
+   */
   #shareClasses(): void {
     const classes = cacheFolder('classes');
     mkdirSync(classes, { recursive: true });
@@ -182,7 +184,7 @@ export class ToyProject {
     return ended(this.start(args, environment));
   }
 
-  /** verify --json, parsed. */
+  /** Runs `verify --json` and parses its report. */
   async verify(
     args: readonly string[] = [],
     environment: NodeJS.ProcessEnv = {},
@@ -211,7 +213,7 @@ export function ended(child: ChildProcess): Promise<CliResult> {
   });
 }
 
-/** The command line that is tested is the built one; an old build would test old code. */
+/** Throws if the build is stale. The tests run the built command line, and would test old code. */
 export function refuseOldBuild(): void {
   const folder = join(repository, 'conformance');
   const stamp = join(repository, 'dist/conformance/.tsbuildinfo');

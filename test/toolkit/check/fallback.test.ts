@@ -1,4 +1,7 @@
-/** Who decides a model, and that every kind of output gets the same verdict, warnings and errors. */
+/**
+ * Tests whether TLC or the engine decides a model, and that every kind of output gets the same
+ * verdict, warnings and errors.
+ */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
@@ -56,7 +59,7 @@ describe.skipIf(!isStable)('checkModel', { timeout: 120_000 }, () => {
   });
 
   it.each(['POSTCONDITION True', 'INVARIANT NewKey'])(
-    'gives a graph where only the engine can check %s',
+    'returns a graph when only the engine can check %s',
     async (cfg) => {
       const result = await check(cfg, graph);
       expect([result.verdict, result.decidedBy, result.graph()?.nodeCount]).toEqual([
@@ -75,7 +78,7 @@ describe.skipIf(!isStable)('checkModel', { timeout: 120_000 }, () => {
   });
 
   it.each(['POSTCONDITION False', 'INVARIANT NotNewKey'])(
-    'gives no graph where the engine refutes %s',
+    'returns no graph when the engine refutes %s',
     async (cfg) => {
       const result = await check(cfg, graph);
       expect([result.verdict, result.decidedBy, result.graph()]).toEqual([
@@ -113,7 +116,7 @@ describe.skipIf(!isStable)('checkModel', { timeout: 120_000 }, () => {
     );
   });
 
-  it('warns alike with and without a graph', async () => {
+  it('gives the same warnings with and without a graph', async () => {
     const cfg = 'PROPERTY AtRest CONSTANT Zork = 1';
     const { warnings } = await check(cfg);
     expect(warnings.join()).toMatch(/sets Zork.*AtRest is a state predicate/);

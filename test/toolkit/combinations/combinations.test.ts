@@ -1,4 +1,7 @@
-/** `bisim verify` on a spec whose bug needs a retry, a second server and a lost reply together. */
+/**
+ * Tests generated models with a spec whose bug needs a retry, a second server and a lost reply
+ * together.
+ */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
@@ -111,7 +114,7 @@ const statuses = ({ generated }: CombinationsReport): Record<string, string> =>
     generated.map(({ alternatives, status }) => [alternatives.join('; '), status]),
   );
 
-describe.skipIf(!hasJava)('models by combination', () => {
+describe.skipIf(!hasJava)('generated models', () => {
   it('find a bug that needs three constants, and print a cfg in which TLC finds it too', async () => {
     declare({}, pairwise);
     const run = await commandHere(toy, ['verify', '--json', '--reporter', 'html=report.html']);
@@ -161,7 +164,7 @@ describe.skipIf(!hasJava)('models by combination', () => {
     expect(report.verdict).toBe('violation');
   });
 
-  it('say how deep an unfinished search got, and reuse it', async () => {
+  it('report the depth of an unfinished search, and cache it', async () => {
     const entry = {
       vary: { Charge: [false, null], Ticks: [0, 1e6], INVARIANT: ['Early', null] },
       exclude: [{ INVARIANT: null }],
@@ -225,7 +228,7 @@ describe.skipIf(!hasJava)('models by combination', () => {
   it('stop on Ctrl-C, and leave no file behind', async () => {
     declare({ vary: { Ticks: [0, 1e9] }, states: { fast: 1e12 } });
     const child = toy.start(['verify', '--json']);
-    // The known-bad cases run beside the endless search, and report first.
+    // The negative controls run concurrently with the endless search, and report first.
     child.stderr!.once('data', () => child.kill('SIGINT'));
     const { exitCode, stdout } = await ended(child);
     expect([exitCode, JSON.parse(stdout).verdict]).toEqual([130, 'interrupted']);

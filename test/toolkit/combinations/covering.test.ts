@@ -32,7 +32,7 @@ function allowedByBruteForce({ sizes, exclusions }: Space): Assignment[] {
     .map((tuple) => tuple.map(([, alternative]) => alternative))
     .filter(
       (model) =>
-        !exclusions.some((each) => [...each].every(([at, list]) => list.includes(model[at]!))),
+        !exclusions.some((exclusion) => [...exclusion].every(([at, list]) => list.includes(model[at]!))),
     );
 }
 
