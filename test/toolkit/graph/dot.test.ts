@@ -40,7 +40,7 @@ describe('readDot', () => {
     expect([0, 1, 2, 3].map((edge) => edgeSource(graph, edge))).toEqual([0, 0, 1, 2]);
   });
 
-  it('reads the same graph however the stream is cut into chunks', async () => {
+  it('reads the same graph however the stream is split into chunks', async () => {
     const whole = describeGraph(await read(sampleDump));
     for (let chunkBytes = 1; chunkBytes < 200; chunkBytes += chunkBytes < 20 ? 1 : 17) {
       expect(describeGraph(await read(sampleDump, {}, chunkBytes))).toEqual(whole);
@@ -60,7 +60,7 @@ describe('readDot', () => {
     expect(stateOf(graph, 1)).toEqual({ x: new Set([2]) });
   });
 
-  it('puts the columns in the order asked for, and refuses other variables', async () => {
+  it('orders the columns as requested, and rejects unexpected variables', async () => {
     const graph = await read(sampleDump, { variables: ['msgs', 'x'] });
     expect(graph.variables).toEqual(['msgs', 'x']);
     expect(stateOf(graph, 0)).toEqual({ msgs: new Set(), x: 1 });
@@ -68,7 +68,7 @@ describe('readDot', () => {
     expect(await codeOf(() => read(sampleDump, { variables: ['x', 'y'] }))).toBe('variables');
   });
 
-  it('makes one label of two texts that mean the same action and arguments', async () => {
+  it('merges two labels that have the same action and arguments', async () => {
     const dump = sampleDump.replace('label="Back"', 'label="Send2"');
     const graph = await read(dump, {
       label: (text) => ({ action: text.slice(0, 4), args: [{ a: 1 }] }),
@@ -79,14 +79,14 @@ describe('readDot', () => {
     ]);
   });
 
-  it('passes on what the label function throws', async () => {
+  it('propagates an error that the label function throws', async () => {
     const label = (): never => {
       throw new GraphError('bad-label', 'an edge is labelled Next', 'keep Next flat');
     };
     expect(await codeOf(() => read(sampleDump, { label }))).toBe('bad-label');
   });
 
-  it('refuses the dump at every cut', async () => {
+  it('rejects a dump that is truncated at any position', async () => {
     for (let cut = 0; cut < sampleDump.length; cut++) {
       expect(await codeOf(() => read(sampleDump.slice(0, cut), {}, 100))).not.toBe('no error');
     }
@@ -95,7 +95,7 @@ describe('readDot', () => {
   const state = nodeLine('1', 'x = 1', true);
   it.each([
     ['an empty stream', '', 'no-states'],
-    ['another file', 'hello\n', 'not-a-dump'],
+    ['a file that is not a dump', 'hello\n', 'not-a-dump'],
     ['a dump without states', `${dumpHead}}\n}`, 'no-states'],
     ['a dump without edges', `${dumpHead}${state}}\n}`, 'no-edges'],
     [
@@ -119,7 +119,7 @@ describe('readDot', () => {
       'duplicate-state',
     ],
     [
-      'a state with other variables',
+      'a state with different variables',
       `${dumpHead}${state}${nodeLine('2', 'y = 1')}}\n}`,
       'variables',
     ],
@@ -128,7 +128,7 @@ describe('readDot', () => {
       `${dumpHead}${state}${nodeLine('2', 'x = 1\n/\\ y = 1')}}\n}`,
       'variables',
     ],
-    ['a value that is none', `${dumpHead}${state}${nodeLine('2', 'x = {1')}}\n}`, 'bad-value'],
+    ['an invalid value', `${dumpHead}${state}${nodeLine('2', 'x = {1')}}\n}`, 'bad-value'],
     [
       'a fingerprint of 20 digits',
       `${dumpHead}${nodeLine('12345678901234567890', 'x = 1')}}\n}`,
@@ -141,16 +141,16 @@ describe('readDot', () => {
       'not-a-dump',
     ],
     ['an unknown escape', `${dumpHead}${state.replace('= 1', '= \\q')}}\n}`, 'bad-line'],
-  ])('refuses %s', async (_, dump, code) => {
+  ])('rejects %s', async (_, dump, code) => {
     expect(await codeOf(() => read(dump))).toBe(code);
   });
 
-  it('accepts one state printed twice alike', async () => {
+  it('accepts a state that is printed twice identically', async () => {
     const graph = await read(`${dumpHead}${state}${state}${edgeLine('1', '1', 'A')}}\n}`);
     expect(graph.nodeCount).toBe(1);
   });
 
-  it('numbers 20,000 states by first sight and never confuses fingerprints', async () => {
+  it('numbers 20,000 states in order of first appearance and never confuses fingerprints', async () => {
     const ids = Array.from(
       { length: 20_000 },
       (_, i) => `${i % 2 ? '-' : ''}${BigInt(i + 1) ** 4n}`,
@@ -167,7 +167,7 @@ describe('readDot', () => {
     }
   });
 
-  it('throws nothing but GraphError on arbitrary damage, and never hangs', async () => {
+  it('throws only GraphError on arbitrary corruption, and never hangs', async () => {
     const bytes = Buffer.from(sampleDump);
     const damage = fc.array(
       fc.tuple(
@@ -210,11 +210,11 @@ describe('assertComplete', () => {
       'there are too many edges, under a constraint',
       { ...counts, generated: 6, constrained: true },
     ],
-  ])('refuses a graph where %s', async (_, expected) => {
+  ])('rejects a graph where %s', async (_, expected) => {
     expect(await codeOf(() => read(sampleDump, { expect: expected }))).toBe('wrong-count');
   });
 
-  it('accepts fewer edges under a constraint, whose cut edges TLC counts but does not dump', async () => {
+  it('accepts fewer edges under a constraint, because TLC counts pruned edges but does not dump them', async () => {
     const graph = await read(sampleDump);
     assertComplete(graph, { ...counts, generated: 9, constrained: true });
     assertComplete(graph, { ...counts, initial: 2 });

@@ -1,4 +1,6 @@
-/** Graphs for tests: dumps as TLC writes them, made from small tables, and arbitrary graphs. */
+/**
+ * Graph fixtures for tests: builders for TLC's dot dumps, and a fast-check arbitrary for graphs.
+ */
 import fc from 'fast-check';
 import { GraphBuilder } from '../../../conformance/graph/graphBuilder.ts';
 import type { StateGraph } from '../../../conformance/graph/graph.ts';
@@ -21,7 +23,10 @@ export function edgeLine(from: string, to: string, label: string): string {
   return `${from} -> ${to} [label="${escapeDot(label)}",color="black",fontcolor="black"];\n`;
 }
 
-/** A whole dump with every kind of line: wrapped values, escapes, self-loops, repeats, ranks. */
+/**
+ * A complete dump with every kind of line: wrapped values, escapes, self-loops, duplicates and
+ * ranks.
+ */
 export const sampleDump =
   dumpHead +
   nodeLine('-8620325224514741691', '/\\ x = 1\n/\\ msgs = {}', true) +
@@ -50,7 +55,7 @@ export function read(
   return readDot(chunks(), { label: (text) => ({ action: text, args: [] }), ...options });
 }
 
-/** The GraphError code that `act` ends with; 'no error' where it ends well. Other errors pass through. */
+/** The code of the GraphError that `act` throws, or 'no error'. Other errors are rethrown. */
 export async function codeOf(act: () => unknown): Promise<string> {
   try {
     await act();
@@ -64,7 +69,7 @@ export async function codeOf(act: () => unknown): Promise<string> {
   return 'no error';
 }
 
-/** All a graph says, in a form that does not depend on the numbers of its value table. */
+/** The graph's whole content, in a form that does not depend on the ids in its value table. */
 export function describeGraph(graph: StateGraph): unknown {
   const texts = new Map<number, string>();
   const text = (id: number): string => {
@@ -89,7 +94,10 @@ export function describeGraph(graph: StateGraph): unknown {
   };
 }
 
-/** Graphs in which an initial state reaches every node; numbering and edge order are arbitrary. */
+/**
+ * Graphs in which every node is reachable from an initial state. Node numbering and edge order are
+ * arbitrary.
+ */
 export const anyGraph: fc.Arbitrary<StateGraph> = fc
   .record({
     nodes: fc.integer({ min: 1, max: 40 }),

@@ -13,7 +13,10 @@ import type { TlaValue } from '../../../conformance/value/value.ts';
 import { anyGraph, codeOf, describeGraph, dumpHead, edgeLine, nodeLine, read } from './graphs.ts';
 import { anyValue } from '../value/valueArbitrary.ts';
 
-/** A protocol of n processes over a set of messages: small steps, much commutation, as specs have. */
+/**
+ * The graph of a protocol whose processes share a set of messages. As in real specs, steps are
+ * small and many of them commute.
+ */
 function messageGraph(processes: number): StateGraph {
   const values = new ValueTable();
   const builder = new GraphBuilder(['pc', 'msgs', 'done'], values);
@@ -53,7 +56,7 @@ function messageGraph(processes: number): StateGraph {
 }
 
 describe('encodeGraph and decodeGraph', () => {
-  it('give back the graph, its numbers and its order', () => {
+  it('round-trip a graph, including its numbering and order', () => {
     fc.assert(
       fc.property(anyGraph, fc.constantFrom('small' as const, 'fast' as const), (graph, effort) => {
         const decoded = decodeGraph(encodeGraph(graph, { effort }));
@@ -63,7 +66,7 @@ describe('encodeGraph and decodeGraph', () => {
     );
   });
 
-  it('give back a graph that has more names of steps than steps', () => {
+  it('round-trip a graph that has more labels than edges', () => {
     const values = new ValueTable();
     const builder = new GraphBuilder(['x'], values);
     [0, 1].forEach((x) => builder.state(x, Int32Array.of(values.intern(x)), x === 0));
@@ -76,7 +79,7 @@ describe('encodeGraph and decodeGraph', () => {
   it.each([
     ['records', '([id |-> 1] :> 0 @@ [id |-> 2] :> 0)'],
     ['tuples', '(<<1>> :> 0 @@ <<2>> :> 0)'],
-  ])('give back a function of %s that becomes a sequence', (_, first) => {
+  ])('round-trip a function of %s that becomes a sequence', (_, first) => {
     const values = new ValueTable();
     const builder = new GraphBuilder(['x'], values);
     const label = builder.label({ action: 'Step', args: [] });
@@ -90,7 +93,7 @@ describe('encodeGraph and decodeGraph', () => {
     expect(describeGraph(decodeGraph(encodeGraph(graph)))).toEqual(describeGraph(graph));
   });
 
-  it('give back any value, and any change of it', () => {
+  it('round-trip arbitrary values and arbitrary changes between them', () => {
     fc.assert(
       fc.property(
         fc.array(fc.tuple(anyValue, anyValue), { minLength: 2, maxLength: 8 }),
@@ -114,7 +117,7 @@ describe('encodeGraph and decodeGraph', () => {
     );
   });
 
-  it('give back changes of sets, sequences, records and functions inside one another', () => {
+  it('round-trip changes to nested sets, sequences, records and functions', () => {
     const forms: TlaValue[] = [
       { r1: { log: [] as TlaValue[], votes: new Set() }, r2: { log: [1], votes: new Set([1]) } },
       { r1: { log: [{ slot: 1 }], votes: new Set(['r1']) }, r2: { log: [1], votes: new Set([1]) } },
@@ -154,7 +157,7 @@ describe('encodeGraph and decodeGraph', () => {
     expect(describeGraph(decodeGraph(encodeGraph(graph)))).toEqual(describeGraph(graph));
   });
 
-  it('take at most six bytes a state', () => {
+  it('use at most six bytes per state', () => {
     const graph = messageGraph(7);
     expect(graph.nodeCount).toBe(3 ** 7);
     for (const effort of ['small', 'fast'] as const) {
@@ -164,11 +167,11 @@ describe('encodeGraph and decodeGraph', () => {
     }
   });
 
-  it('make equal files of equal graphs', () => {
+  it('produce identical files for equal graphs', () => {
     expect(Buffer.compare(encodeGraph(messageGraph(4)), encodeGraph(messageGraph(4)))).toBe(0);
   });
 
-  it('hold to the hash of the spec', async () => {
+  it('check the hash of the spec', async () => {
     const bytes = encodeGraph(messageGraph(3), { hash: 'abc' });
     expect(recordingHeader(bytes)).toEqual({
       hash: 'abc',
@@ -180,13 +183,13 @@ describe('encodeGraph and decodeGraph', () => {
     expect(await codeOf(() => decodeGraph(bytes, { hash: 'abd' }))).toBe('other-spec');
   });
 
-  it('refuse a graph with states that no initial state reaches', async () => {
+  it('reject a graph with unreachable states', async () => {
     const dump = `${dumpHead}${nodeLine('0', 'x = 0', true)}${nodeLine('1', 'x = 1')}${edgeLine('1', '0', 'A')}}\n}`;
     const graph = await read(dump);
     expect(await codeOf(() => encodeGraph(graph))).toBe('unreachable');
   });
 
-  it('refuse a recording cut or changed anywhere', async () => {
+  it('reject a recording that is truncated or modified at any position', async () => {
     const bytes = encodeGraph(messageGraph(3), { hash: 'abc' });
     for (let at = 0; at < bytes.length; at++) {
       expect(await codeOf(() => decodeGraph(bytes.subarray(0, at)))).toBe('bad-recording');
@@ -196,7 +199,7 @@ describe('encodeGraph and decodeGraph', () => {
     }
   });
 
-  it('throw nothing but GraphError, and never hang, where the checksum was made to fit the damage', async () => {
+  it('throw only GraphError, and never hang, on corrupt data with a valid checksum', async () => {
     const { brotliCompressSync, brotliDecompressSync } = await import('node:zlib');
     const bytes = Buffer.from(encodeGraph(messageGraph(3), { hash: 'abc' }));
     const headEnd = bytes.indexOf(10, 46) + 1;

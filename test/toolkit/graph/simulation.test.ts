@@ -36,7 +36,7 @@ const read = (text: string, options: SimulationOptions = {}) =>
   new SimulationReader(options).read(bytes(text));
 
 describe('SimulationReader', () => {
-  it('reads the states, and takes the auxiliary variable out of them as labels', () => {
+  it('reads the states, and turns the auxiliary action variable into labels', () => {
     const trace = read(file, { actionVariable: 'act' });
     expect(trace.variables).toEqual(['yy', 'x']);
     expect(trace.length).toBe(3);
@@ -57,13 +57,13 @@ describe('SimulationReader', () => {
     ]);
   });
 
-  it('reads a trace without an auxiliary variable, its steps unnamed', () => {
+  it('leaves steps unlabelled if the trace has no auxiliary variable', () => {
     const trace = read(file);
     expect(trace.variables).toEqual(['yy', 'x', 'act']);
     expect(trace.labels).toEqual([undefined, undefined]);
   });
 
-  it('reads a module of one variable, line ends of Windows, and the action comments of newer versions', () => {
+  it('reads a module with one variable, Windows line endings, and the action comments of newer TLC versions', () => {
     const text =
       '---- MODULE u ----\nSTATE_1 == \nx = 1\n\n\n\\* <Step line 5, col 12 of module S>\nSTATE_2 == \nx = {}\n\n\n====\n';
     for (const form of [text, text.replaceAll('\n', '\r\n')]) {
@@ -74,7 +74,7 @@ describe('SimulationReader', () => {
     }
   });
 
-  it('reads many files into one table, in one order of columns', () => {
+  it('reads several files into one value table, with the same column order', () => {
     const reader = new SimulationReader({ actionVariable: 'act', variables: ['x', 'yy'] });
     const first = reader.read(bytes(file));
     const second = reader.read(bytes(file));
@@ -86,17 +86,17 @@ describe('SimulationReader', () => {
 
   it.each([
     ['an empty file', '', 'bad-trace'],
-    ['a file cut short', file.slice(0, -50), 'bad-trace'],
+    ['a truncated file', file.slice(0, -50), 'bad-trace'],
     ['a file without states', '---- MODULE u ----\n====\n', 'bad-trace'],
-    ['a value that is none', file.replace('x = 0', 'x = ]'), 'bad-value'],
+    ['an invalid value', file.replace('x = 0', 'x = ]'), 'bad-value'],
     ['a state that lacks a variable', file.replace('/\\ x = 0\n', ''), 'variables'],
-    ['an auxiliary variable of another form', file.replace('<<"Crash", <<>>>>', '7'), 'bad-trace'],
-    ['a line that is none', file.replace('/\\ x = 0', 'x: 0'), 'bad-value'],
-  ])('refuses %s', async (_, text, code) => {
+    ['a malformed auxiliary variable', file.replace('<<"Crash", <<>>>>', '7'), 'bad-trace'],
+    ['a malformed line', file.replace('/\\ x = 0', 'x: 0'), 'bad-value'],
+  ])('rejects %s', async (_, text, code) => {
     expect(await codeOf(() => read(text, { actionVariable: 'act' }))).toBe(code);
   });
 
-  it('throws nothing but GraphError on arbitrary damage, and refuses every cut before the end', async () => {
+  it('throws only GraphError on arbitrary corruption, and rejects every truncation', async () => {
     for (let cut = 0; cut < file.length - 50; cut++) {
       expect(await codeOf(() => read(file.slice(0, cut), { actionVariable: 'act' }))).not.toBe(
         'no error',

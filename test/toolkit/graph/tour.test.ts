@@ -4,7 +4,7 @@ import type { StateGraph } from '../../../conformance/graph/graph.ts';
 import { edgeTours, pathTree, shortestPath, type Path } from '../../../conformance/graph/tour.ts';
 import { anyGraph, codeOf, dumpHead, edgeLine, nodeLine, read } from './graphs.ts';
 
-/** Where the path ends; throws where it is no path of the graph. */
+/** Follows the path and returns its last node. Throws if it is not a path of the graph. */
 function walk(graph: StateGraph, path: Path): number {
   let at = path.start;
   expect([...graph.initial]).toContain(at);
@@ -17,7 +17,7 @@ function walk(graph: StateGraph, path: Path): number {
 }
 
 describe('edgeTours', () => {
-  it('take every edge of a graph, from initial states, within the length', () => {
+  it('cover every edge of a graph, start at initial states and respect the maximum length', () => {
     fc.assert(
       fc.property(anyGraph, fc.integer({ min: 0, max: 30 }), fc.nat(), (graph, slack, seed) => {
         const depth = Math.max(...pathTree(graph).depth);
@@ -37,7 +37,7 @@ describe('edgeTours', () => {
     );
   });
 
-  it('are the same for one seed and others for another', () => {
+  it('are deterministic for a seed, and differ between seeds', () => {
     const [graph] = fc.sample(anyGraph, { numRuns: 1, seed: 5 });
     const tours = (seed: number): number[][] =>
       [...edgeTours(graph!, { maxLength: 60, seed })].map((tour) => [...tour.edges]);
@@ -47,7 +47,7 @@ describe('edgeTours', () => {
     ).toBe(true);
   });
 
-  it('refuse a length that cannot reach the deepest edges', async () => {
+  it('reject a maximum length that cannot reach the deepest edges', async () => {
     const chain = Array.from(
       { length: 9 },
       (_, i) => edgeLine(`${i}`, `${i + 1}`, 'A') + nodeLine(`${i + 1}`, `x = ${i + 1}`),
@@ -57,7 +57,7 @@ describe('edgeTours', () => {
     expect([...edgeTours(graph, { maxLength: 9 })].map((tour) => tour.edges.length)).toEqual([9]);
   });
 
-  it('take the edges that given start nodes reach, and no others', async () => {
+  it('cover exactly the edges that are reachable from the given start nodes', async () => {
     const dump =
       dumpHead +
       nodeLine('0', 'x = 0', true) +
@@ -75,7 +75,7 @@ describe('edgeTours', () => {
 });
 
 describe('shortestPath', () => {
-  it('leads to the node in as many edges as its depth, and no edge is a short cut', () => {
+  it('reaches a node in as many edges as its depth, and no shorter path exists', () => {
     fc.assert(
       fc.property(anyGraph, (graph) => {
         const { depth } = pathTree(graph);
@@ -91,7 +91,7 @@ describe('shortestPath', () => {
     );
   });
 
-  it('refuses a node that no initial state reaches', async () => {
+  it('rejects an unreachable node', async () => {
     const dump = `${dumpHead}${nodeLine('0', 'x = 0', true)}${nodeLine('1', 'x = 1')}${edgeLine('1', '0', 'A')}}\n}`;
     const graph = await read(dump);
     expect(await codeOf(() => shortestPath(graph, 1))).toBe('unreachable');

@@ -1,4 +1,4 @@
-/** Arbitrary traces, for the properties of trace files. */
+/** A fast-check arbitrary for traces, used by the property tests of trace files. */
 import fc from 'fast-check';
 import type { Trace } from '../../../conformance/graph/traces/simulation.ts';
 import { ValueTable } from '../../../conformance/value/table.ts';
@@ -59,7 +59,7 @@ export const anyTrace: fc.Arbitrary<ArbitraryTrace> = fc
     };
   });
 
-/** The trace as text that is the same for equal traces, whatever their tables. */
+/** Converts a trace to text that is equal for equal traces, regardless of their value tables. */
 export function plainTrace({ variables, values, length, states, labels }: Trace): unknown {
   const width = variables.length;
   const text = (arg: Parameters<typeof values.intern>[0]) => values.format(values.intern(arg));

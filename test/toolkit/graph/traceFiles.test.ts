@@ -1,4 +1,4 @@
-/** Traces as files: ITF of ours, of Apalache and of Quint; lines of JSON. */
+/** Tests the trace file formats: ITF as written by Bisim, Apalache and Quint, and NDJSON. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
@@ -20,7 +20,7 @@ import { anyTrace, plainTrace } from './traceArbitrary.ts';
 const fixture = (name: string): string =>
   readFileSync(join(import.meta.dirname, '../traces', name), 'utf8');
 
-/** The state as JavaScript values. */
+/** The trace's state at index `k`, as JavaScript values. */
 function state(trace: Trace, k: number): Record<string, TlaValue> {
   return stateOf({ ...trace, nodeCount: trace.length } as never, k);
 }
@@ -33,7 +33,10 @@ function traceOf(...rows: Record<string, TlaValue>[]): Trace {
   return { variables, values, length: rows.length, states: Int32Array.from(states), labels };
 }
 
-/** The code and message of the error; fails on any other error, and where there is none. */
+/**
+ * The code and message of the GraphError that `run` throws. Fails if it throws anything else, or
+ * nothing.
+ */
 function refusal(run: () => unknown): string {
   try {
     run();
@@ -41,7 +44,7 @@ function refusal(run: () => unknown): string {
     if (error instanceof GraphError) return `${error.code}: ${error.message} (${error.next})`;
     throw error;
   }
-  throw new Error('nothing was refused');
+  throw new Error('expected an error, but none was thrown');
 }
 
 const forms: Record<
@@ -49,12 +52,12 @@ const forms: Record<
   { write: (trace: Trace, o: TraceFacts) => string; read: typeof readItf }
 > = {
   ITF: { write: writeItf, read: readItf },
-  'lines of JSON': { write: writeNdjsonTrace, read: readNdjsonTrace },
+  NDJSON: { write: writeNdjsonTrace, read: readNdjsonTrace },
 };
 
 for (const [form, { write, read }] of Object.entries(forms)) {
   describe(`a trace as ${form}`, () => {
-    it('reads back as it was, whatever values it holds, into any table', () => {
+    it('round-trips with arbitrary values, into a different value table', () => {
       fc.assert(
         fc.property(anyTrace, ({ trace, parameterNames, loop }) => {
           const facts = { source: 'Voting.tla', note: '"quoted" \n' };
@@ -69,7 +72,7 @@ for (const [form, { write, read }] of Object.entries(forms)) {
       );
     });
 
-    it('keeps integers beyond the safe ones exactly', () => {
+    it('preserves integers beyond the safe range exactly', () => {
       const big = 2n ** 70n;
       const text = write(traceOf({ x: big }, { x: -9007199254740993n }), {});
       expect(text).toContain('{"#bigint":"1180591620717411303424"}');
@@ -77,7 +80,7 @@ for (const [form, { write, read }] of Object.entries(forms)) {
       expect([state(again, 0), state(again, 1)]).toEqual([{ x: big }, { x: -9007199254740993n }]);
     });
 
-    it('keeps apart a model value and the string of its name', () => {
+    it('distinguishes a model value from a string with the same name', () => {
       const a1 = modelValue('a1');
       const plain = write(traceOf({ x: a1 }, { x: 'b' }), {});
       expect(plain).toContain('"x":"a1"');
@@ -86,7 +89,7 @@ for (const [form, { write, read }] of Object.entries(forms)) {
       expect([state(both, 0).x, state(both, 1).x]).toEqual([a1, 'a1']);
     });
 
-    it('holds values as deep as TLA+ values may be', () => {
+    it('supports values nested as deeply as TLA+ values may be', () => {
       let deep: TlaValue = 1;
       for (let i = 0; i < 995; i++) deep = [new Set([deep]), [deep], { f: deep }][i % 3]!;
       for (let i = 0; i < 3; i++) deep = new Map([[deep, deep]]);
@@ -95,7 +98,7 @@ for (const [form, { write, read }] of Object.entries(forms)) {
       expect(table.intern(state(again, 0).deep!)).toBe(table.intern(deep));
     });
 
-    it('refuses variables that are not those of the spec', () => {
+    it('rejects variables that differ from those of the spec', () => {
       const text = write(traceOf({ x: 1, y: 2 }), {});
       expect(refusal(() => read(text, { variables: ['x', 'z'], file: 'a.json' }))).toMatch(
         /^variables: a\.json: its variables are x, y; expected x, z \(Give a trace of this/,
@@ -103,14 +106,14 @@ for (const [form, { write, read }] of Object.entries(forms)) {
       expect(read(text, { variables: ['y', 'x'] }).variables).toEqual(['y', 'x']);
     });
 
-    it('fails where there are no states', () => {
+    it('fails if there are no states', () => {
       expect(refusal(() => read('', {}))).toMatch(/^no-states: /);
       expect(refusal(() => read(write(traceOf(), {})))).toMatch(/^no-states: /);
     });
   });
 }
 
-describe('ITF of Apalache', () => {
+describe('ITF written by Apalache', () => {
   const read = (): NamedTrace =>
     readItf(fixture('apalache.itf.json'), {
       modelValues: ['a1', 'a2', 'None'],
@@ -132,7 +135,7 @@ describe('ITF of Apalache', () => {
     });
   });
 
-  it('leaves its strings alone where no model values are named', () => {
+  it('leaves strings unchanged if no model values are specified', () => {
     const trace = readItf(fixture('apalache.itf.json'));
     expect(Object.keys(state(trace, 0).maxBal as object).sort()).toEqual([
       'a1_OF_ACCEPTOR',
@@ -142,7 +145,10 @@ describe('ITF of Apalache', () => {
 });
 
 describe('ITF of a temporal property that Apalache checked', () => {
-  /** As `apalache-mc check --temporal=Live` writes it: x and, with it, what the encoding adds. */
+  /**
+   * A trace as `apalache-mc check --temporal=Live` writes it: x, plus the auxiliary variables of
+   * the temporal encoding.
+   */
   const states = (...x: readonly number[]): string => {
     const rows = x.map((value, index) => ({
       '#meta': { index },
@@ -158,17 +164,17 @@ describe('ITF of a temporal property that Apalache checked', () => {
     return JSON.stringify({ '#meta': { format: 'ITF' }, vars, states: rows });
   };
 
-  it('has the variables of the spec alone, and goes back to where its loop began', () => {
+  it('keeps only the variables of the spec, and finds the start of the loop', () => {
     const trace = readItf(states(0, 1, 2, 1), { variables: ['x'] });
     expect([0, 1, 2, 3].map((k) => state(trace, k))).toEqual([0, 1, 2, 1].map((x) => ({ x })));
     expect(trace.loop).toBe(2);
   });
 
-  it('has no loop where its last state closes none', () => {
+  it('has no loop if its last state does not close one', () => {
     expect(readItf(states(0, 1, 2, 3)).loop).toBeUndefined();
   });
 
-  it('keeps a variable of the spec that is called like one of them', () => {
+  it('keeps a spec variable whose name resembles an auxiliary variable', () => {
     const one = { __InLoop: false, __saved___own: 1, __own: 1 };
     expect(readItf(JSON.stringify({ states: [one] })).variables).toEqual(['__own']);
     expect(readItf(JSON.stringify({ states: [{ __x: 1 }] })).variables).toEqual(['__x']);
@@ -186,12 +192,12 @@ describe('ITF that other tools read', () => {
     return first?.x;
   };
 
-  it('has every integer as #bigint, while NDJSON keeps JSON numbers', () => {
+  it('encodes every integer as #bigint, while NDJSON keeps JSON numbers', () => {
     expect(written('<<0, -7>>')).toEqual([{ '#bigint': '0' }, { '#bigint': '-7' }]);
     expect(writeNdjsonTrace(traceOf({ x: 7 }), {})).toContain('"x":7');
   });
 
-  it('has a function of strings as a map unless each could name a field', () => {
+  it('encodes a function of strings as a map unless every string is a valid field name', () => {
     expect(written('[a |-> 1, b_2 |-> 2]')).toEqual({
       a: { '#bigint': '1' },
       b_2: { '#bigint': '2' },
@@ -209,15 +215,15 @@ describe('ITF that other tools read', () => {
     }
   });
 
-  it('is read with a byte-order mark in front', () => {
+  it('may start with a byte order mark', () => {
     expect(readItf('\ufeff{"states":[{"x":1}]}').variables).toEqual(['x']);
   });
 });
 
-describe('ITF of Quint', () => {
+describe('ITF written by Quint', () => {
   const parameterNames = { deposit: ['account', 'amount'], withdraw: ['account'] };
 
-  it('reads its actions and the picks that were made, under the names of the spec', () => {
+  it('reads actions and nondeterministic picks, using the parameter names of the spec', () => {
     const trace = readItf(fixture('quint.itf.json'), { parameterNames });
     expect(trace.variables).toEqual(['balances', 'lastError']);
     expect(trace.labels).toEqual([
@@ -234,47 +240,47 @@ describe('ITF of Quint', () => {
     });
   });
 
-  it('tells the action alone of a step whose picks lack a parameter', () => {
+  it('returns only the action of a step whose picks lack a parameter', () => {
     const names = { ...parameterNames, withdraw: ['account', 'fee'] };
     const { labels, named } = readItf(fixture('quint.itf.json'), { parameterNames: names });
     expect([labels[1], named[1]?.action]).toEqual([{ action: 'withdraw', args: [] }, 'withdraw']);
   });
 });
 
-describe('a broken ITF file', () => {
+describe('a malformed ITF file', () => {
   const withX = (x: string): string => `{"vars":["x"],"states":[{"x":${x}}]}`;
   for (const [title, text, message] of [
-    ['is no JSON', '{"states": [', /bad-trace: t\.json: not JSON/],
-    ['is a list', '[]', /no JSON object/],
-    ['has no states', '{"vars":["x"]}', /no list "states"/],
+    ['is not JSON', '{"states": [', /bad-trace: t\.json: not JSON/],
+    ['is a list', '[]', /not a JSON object/],
+    ['has no states', '{"vars":["x"]}', /no "states" array/],
     ['has a number for a state', '{"states":[1]}', /states\[0\] is not an object/],
-    ['lacks a variable later', '{"states":[{"x":1},{"y":1}]}', /states\[1\] has no value for x/],
+    ['lacks a variable in a later state', '{"states":[{"x":1},{"y":1}]}', /states\[1\] has no value for x/],
     ['has null', withX('[1,null]'), /states\[0\]\["x"\]\[1\]: null is not a TLA\+ value/],
     ['has a fraction', withX('1.5'), /"x"\]\["#unserializable"\]: not a TLA\+ value/],
     ['has an infinite set', withX('{"#unserializable":"Int"}'), /infinite|not enumerate/],
-    ['has an unknown form', withX('{"#bag":[]}'), /has no form "#bag"/],
-    ['has a form among fields', withX('{"a":1,"#set":[]}'), /no form "#set" there/],
-    ['has a map of no pairs', withX('{"#map":[[1]]}'), /expected \[argument, result\]/],
-    ['has an argument twice', withX('{"#map":[[1,2],[1,3]]}'), /same argument twice/],
-    ['has digits that are none', withX('{"#bigint":"0x10"}'), /expected digits/],
+    ['has an unknown tag', withX('{"#bag":[]}'), /has no form "#bag"/],
+    ['has a tag among record fields', withX('{"a":1,"#set":[]}'), /no form "#set" there/],
+    ['has a map entry that is not a pair', withX('{"#map":[[1]]}'), /expected \[argument, result\]/],
+    ['has a duplicate map key', withX('{"#map":[[1,2],[1,3]]}'), /same argument twice/],
+    ['has a #bigint that is not decimal', withX('{"#bigint":"0x10"}'), /expected digits/],
     ['has too many digits', withX(`{"#bigint":"${'9'.repeat(10_001)}"}`), /10000 digits/],
     ['has a lone surrogate', withX('"\\ud800"'), /not well-formed/],
-    ['nests too deep', withX('['.repeat(100_000) + ']'.repeat(100_000)), /nested deeper/],
-    ['loops to nowhere', '{"states":[{"x":1}],"loop":1}', /the loop begins at 1/],
+    ['nests too deeply', withX('['.repeat(100_000) + ']'.repeat(100_000)), /nested deeper/],
+    ['has a loop index that is out of range', '{"states":[{"x":1}],"loop":1}', /the loop begins at 1/],
   ] as const) {
-    it(`is refused where it ${title}`, () => {
+    it(`is rejected if it ${title}`, () => {
       expect(refusal(() => readItf(text, { file: 't.json' }))).toMatch(message);
     });
   }
 
-  // ITF allows small integers as JSON numbers, and JSON rounds beyond 2^53.
-  it('never rounds: an integer that is not safe is read to its last digit', () => {
+  // ITF allows small integers as JSON numbers, and JSON.parse rounds beyond 2^53.
+  it('never rounds: an unsafe integer is read exactly', () => {
     expect(state(readItf(withX('9007199254740993')), 0)).toEqual({ x: 9007199254740993n });
     expect(state(readItf(withX('"9007199254740993.5"')), 0)).toEqual({ x: '9007199254740993.5' });
     expect(refusal(() => readItf(withX('9007199254740991.4')))).toMatch(/bad-value/);
   });
 
-  it('changes no prototype by a field of that name', () => {
+  it('cannot change a prototype through a field named __proto__', () => {
     const trace = readItf('{"states":[{"__proto__":{"action":"x"},"y":{"__proto__":1}}]}');
     expect(trace.variables).toEqual(['__proto__', 'y']);
     expect(Object.keys(state(trace, 0).y as object)).toEqual(['__proto__']);
@@ -282,8 +288,8 @@ describe('a broken ITF file', () => {
   });
 });
 
-describe('traces as lines of JSON', () => {
-  it('stand one after the other', () => {
+describe('NDJSON traces', () => {
+  it('can be concatenated in one file', () => {
     const text =
       writeNdjsonTrace(traceOf({ x: 1 }, { x: 2 })) + writeNdjsonTrace(traceOf({ y: 3 }));
     const traces = readNdjsonTraces(text);
@@ -295,14 +301,14 @@ describe('traces as lines of JSON', () => {
   });
 
   for (const [title, change, message] of [
-    ['its last line is cut short', (t: string) => t.slice(0, -5), /cut-short: .*line 3/],
+    ['the last line is truncated', (t: string) => t.slice(0, -5), /cut-short: .*line 3/],
     ['a line is missing', (t: string) => t.replace(/\n.*/, ''), /its index is 1, not 0/],
-    ['the head is missing', (t: string) => t.replace(/.*\n/, ''), /appears before the line/],
-    ['the format is another', (t: string) => t.replace('trace.1', 'trace.9'), /bisim\.trace\.9/],
-    ['a line is no object', (t: string) => `${t}7\n`, /line 4 is not a JSON object/],
-    ['a state has none', (t: string) => `${t}{"index":2}\n`, /line 4 has no "state"/],
+    ['the header is missing', (t: string) => t.replace(/.*\n/, ''), /appears before the line/],
+    ['the format version is unknown', (t: string) => t.replace('trace.1', 'trace.9'), /bisim\.trace\.9/],
+    ['a line is not an object', (t: string) => `${t}7\n`, /line 4 is not a JSON object/],
+    ['a line has no state', (t: string) => `${t}{"index":2}\n`, /line 4 has no "state"/],
   ] as const) {
-    it(`are refused where ${title}`, () => {
+    it(`are rejected if ${title}`, () => {
       const text = writeNdjsonTrace(traceOf({ x: 1 }, { x: 2 }));
       expect(refusal(() => readNdjsonTrace(change(text)))).toMatch(message);
     });
