@@ -1,14 +1,17 @@
 /**
- * Isolation levels by Adya's definitions ("Weak Consistency", 1999), for a handful of
- * transactions: a history is allowed iff some order of the versions of every key leaves its
- * dependency graph without the cycles that the level proscribes. All orders are tried, all
- * outcomes of what nobody knows, and all versions that a null may be. Obviously right, and slow.
+ * A brute-force checker of isolation levels by Adya's definitions ("Weak Consistency", 1999), for a
+ * handful of transactions. A history is allowed iff some version order of every key leaves its
+ * dependency graph without the cycles that the level proscribes. The checker tries all version
+ * orders, both outcomes of each transaction in doubt, and every version that a read of null could
+ * have seen. It is slow, but simple enough to trust.
  */
 import type { IsolationLevel, Operation } from '../../../conformance/history.ts';
 import { endedBefore, endedBeforeOnAKey } from './transactionOracle.ts';
 import type { Part } from './transactionOracle.ts';
 
-/** From whom it read each version; -1 is the initial one. */
+/**
+ * A read and the transaction that wrote the version that it saw. Writer -1 is the initial version.
+ */
 interface Read {
   readonly reader: number;
   readonly key: string;
@@ -56,7 +59,10 @@ function finalWrite(o: Operation | undefined, key: string): Part | undefined {
   return o && writesOf(o).findLast((part) => part[1] === key);
 }
 
-/** Of each read what it may be. Nothing, where it is not of its own last write, or of nothing final. */
+/**
+ * The candidate writers of each external read. A read has no candidates if it contradicts the
+ * transaction's own last write, or if its value is no other transaction's final write.
+ */
 function readsOf(committed: readonly Operation[], reader: number): Read[][] {
   const o = committed[reader] as Operation;
   if (o.status !== 'ok') return [];
@@ -104,14 +110,16 @@ function proscribed(
   const calm = [...ww, ...wr, ...time];
   if (level === 'read-committed') return hasCycle(size, calm);
   if (!level.includes('snapshot')) return hasCycle(size, [...calm, ...rw]);
-  // Snapshot isolation: no cycle but those with two rw in a row (Cerone and Gotsman, 2016).
+  // Snapshot isolation allows only cycles with two consecutive rw edges (Cerone and Gotsman, 2016).
   const through = calm.flatMap(([from, middle]): Arc[] =>
     rw.flatMap(([a, to]): Arc[] => (a === middle ? [[from, to]] : [])),
   );
   return hasCycle(size, [...calm, ...through]);
 }
 
-/** A process does one thing after the other: a call on the tick of a return comes after it. */
+/**
+ * A process is sequential, so a call at the same timestamp as its previous return comes after it.
+ */
 const endedBeforeInItsProcess = (one: Operation, other: Operation): boolean =>
   one.process === other.process && (one.return as number) <= other.invoke;
 

@@ -3,7 +3,10 @@ import { checkTransactions } from '../../../conformance/history.ts';
 import type { IsolationLevel, Operation, Status } from '../../../conformance/history.ts';
 import { adyaAllows } from './adyaOracle.ts';
 
-/** `r x 1` saw 1, `r x -` saw nothing, `w y 2` wrote 2; `at` are the call and the return. */
+/**
+ * Parses a transaction: `r x 1` read 1, `r x -` read null and `w y 2` wrote 2. `at` holds the
+ * invoke and return times.
+ */
 function txn(text: string, at: [number, number] = [0, 100], status: Status = 'ok'): Operation {
   const parts = text.split(', ').map((part) => {
     const [kind, key, value] = part.split(' ') as [string, string, string];
@@ -20,7 +23,10 @@ function txn(text: string, at: [number, number] = [0, 100], status: Status = 'ok
 const early: [number, number] = [0, 10];
 const late: [number, number] = [20, 30];
 
-/** By its name: the history, the weakest level here that forbids it, and the shortest cycle. */
+/**
+ * Each row has the anomaly's name, the weakest level in `levels` that forbids it, a history, and
+ * the length of the shortest cycle.
+ */
 const fixtures: [string, IsolationLevel, Operation[], number][] = [
   ['G1a', 'read-committed', [txn('w x 1', early, 'fail'), txn('r x 1')], 2],
   ['G1b', 'read-committed', [txn('w x 1, w x 2'), txn('r x 1')], 2],
@@ -62,8 +68,8 @@ const levels: IsolationLevel[] = [
   'strict-serializable',
 ];
 
-describe('anomalies by name', () => {
-  it.each(fixtures)('%s is forbidden from %s on, and shown whole', (name, level, history, size) => {
+describe('named anomalies', () => {
+  it.each(fixtures)('%s is forbidden at %s and above, and is reported with all its transactions', (name, level, history, size) => {
     const found = checkTransactions(history, level);
 
     expect(found.anomalies.map(({ anomaly }) => anomaly)).toContain(name);

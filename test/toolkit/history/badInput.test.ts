@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { checkLinearizable, kv, operationAt, readHistory } from '../../../conformance/history.ts';
 import type { Columns, ReadOptions } from '../../../conformance/history.ts';
 
-/** Reads bytes that arrive in pieces of `size`. */
+/** Reads a history whose bytes arrive in chunks of `size`. */
 async function read(
   bytes: string | Buffer,
   options: ReadOptions = {},
@@ -20,10 +20,10 @@ const written = (value: string, rest = ''): string =>
 const seen = (result: string): string =>
   `{"process":1,"op":"get","key":"k","result":${result},"invoke":3,"return":4,"status":"ok"}\n`;
 
-// JSON rounds large integers, bytes that are no UTF-8 become one character, and 1e400 is Infinity:
-// two values would be read as equal that are not.
-describe('values that reading could change', () => {
-  it('keeps integers beyond 2^53 apart, in values and in texts', async () => {
+// Naive parsing makes different values equal: JSON.parse rounds large integers and turns 1e400 into
+// Infinity, and all invalid UTF-8 decodes to the same replacement character.
+describe('values that parsing could change', () => {
+  it('distinguishes integers beyond 2^53, and leaves them unchanged inside strings', async () => {
     const near = await read(written('9007199254740993') + seen('9007199254740992'));
     const same = await read(written('{"id":-9007199254740993}') + seen('{"id":-9007199254740993}'));
     const text = await read(written('"9007199254740993 \\" 1e999"'));
@@ -35,15 +35,15 @@ describe('values that reading could change', () => {
   });
 
   it.each([
-    ['a number beyond all numbers', '1e400', '1e400 cannot be represented exactly'],
-    ['more digits than a number has', '0.123456789012345678901', 'cannot be represented exactly'],
-    ['nesting without end', '['.repeat(1e5) + ']'.repeat(1e5), 'more than 500 levels deep'],
-  ])('refuses %s at its line', async (_what, value, message) => {
+    ['a number that overflows a double', '1e400', '1e400 cannot be represented exactly'],
+    ['more digits than a double can hold', '0.123456789012345678901', 'cannot be represented exactly'],
+    ['excessive nesting', '['.repeat(1e5) + ']'.repeat(1e5), 'more than 500 levels deep'],
+  ])('rejects %s, with its line number', async (_what, value, message) => {
     await expect(read(written('1') + written(value))).rejects.toThrow(`h.jsonl:2: `);
     await expect(read(written('1') + written(value))).rejects.toThrow(message);
   });
 
-  it('keeps decimals as they are written by any language', async () => {
+  it('preserves decimals as other languages print them', async () => {
     const columns = await read(written('0.30000000000000004') + seen('1.7976931348623157e308'));
 
     expect(operationAt(columns, 0).value).toBe(0.1 + 0.2);
@@ -55,11 +55,11 @@ describe('values that reading could change', () => {
     ['1.2345678901234567e+19', '12345678901234567000.0', 'ok'],
     ['-1e16', '-10000000000000000', 'ok'],
     ['1e16', '10000000000000001', 'violation'],
-  ])('takes %s and %s for what they are, whichever language wrote them', async (a, b, verdict) => {
+  ])('compares %s and %s by value, regardless of notation', async (a, b, verdict) => {
     expect(checkLinearizable(await read(written(a) + seen(b)), kv).verdict).toBe(verdict);
   });
 
-  it('refuses bytes that are no text, which would all be read as one character', async () => {
+  it('rejects invalid UTF-8, which would all decode to the same character', async () => {
     const one = Buffer.from(written('"?"') + seen('"?"'), 'latin1');
     one[one.lastIndexOf('?')] = 0xff;
 
@@ -70,7 +70,7 @@ describe('values that reading could change', () => {
     expect((await read(one.subarray(0, -1), { recover: true })).torn).toBe(2);
   });
 
-  it('keeps __proto__, lone surrogates and NUL as the values they are', async () => {
+  it('preserves __proto__, lone surrogates and NUL in values', async () => {
     const proto = await read(written('{"__proto__":{"a":1}}') + seen('{"__proto__":{"a":2}}'));
     const lone = await read(written('"\\ud800"') + seen('"\\ud801"'));
     const nul = await read(written('"\\u0000"') + seen('""'));
@@ -82,14 +82,14 @@ describe('values that reading could change', () => {
   });
 });
 
-describe('files of other programs', () => {
-  it('reads a byte order mark, CRLF and blank lines, however the bytes are cut', async () => {
+describe('files written by other programs', () => {
+  it('reads a byte order mark, CRLF and blank lines, however the bytes are chunked', async () => {
     const text = `\ufeff${written('"ä"')}   \n\n${seen('"ä"')}`.replaceAll('\n', '\r\n');
 
     for (const size of [1, 2, 5, 1000]) expect((await read(text, {}, size)).count).toBe(2);
   });
 
-  it('says what it expected of times that lie too far apart and of a line of a list', async () => {
+  it('says what it expected for timestamps too far apart, an array line and an unknown event type', async () => {
     const late = written('1').replace('"invoke":1', '"invoke":1700000000000000001');
 
     await expect(read(late)).rejects.toThrow(
@@ -101,7 +101,7 @@ describe('files of other programs', () => {
     );
   });
 
-  it('takes times from all events or from none', async () => {
+  it('requires timestamps on all events or on none', async () => {
     const invoke = '{"type":"invoke","process":1,"op":"put","key":"k","value":1,"time":100}\n';
     const back = '{"type":"return","process":1,"status":"ok"}\n';
 
@@ -115,7 +115,7 @@ describe('retries', () => {
     return put.replace('"invoke":1,"return":2', more);
   };
 
-  it('fail where every attempt failed, and are unknown where one is', async () => {
+  it('fail if every attempt failed, and have an unknown outcome if an attempt does', async () => {
     const failed = await read(
       retry('fail', '"invoke":1,"return":2') + retry('fail', '"invoke":5,"return":6'),
     );
@@ -128,7 +128,7 @@ describe('retries', () => {
     expect([answered.invoke[0], answered.end[0]]).toEqual([1, 9]);
   });
 
-  it('are one operation in the event form too', async () => {
+  it('are merged into one operation in the event format too', async () => {
     const call = '"op":"put","key":"k","value":1,"token":"t"';
     const columns = await read(
       `{"type":"invoke","process":1,${call},"time":1}\n` +
@@ -141,15 +141,15 @@ describe('retries', () => {
   });
 
   it.each([
-    ['another value', retry('ok', '"invoke":5,"return":6', '"b"'), 'two different operations'],
+    ['a different value', retry('ok', '"invoke":5,"return":6', '"b"'), 'two different operations'],
     ['a return before its call', retry('ok', '"invoke":5,"return":4'), 'before its invoke'],
-  ])('refuse %s', async (_what, second, message) => {
+  ])('are rejected if they have %s', async (_what, second, message) => {
     const first = retry('ok', '"invoke":1,"return":2');
     await expect(read(first + second)).rejects.toThrow(`h.jsonl:2: `);
     await expect(read(first + second)).rejects.toThrow(message);
   });
 
-  it('refuse two answers to one cas, and leave other operations checked', async () => {
+  it('are rejected if a cas gets two different results, and do not disable the check for duplicates', async () => {
     const cas = (result: boolean, at: number): string =>
       `{"process":${at},"op":"cas","key":"k","value":[1,2],"result":${result},` +
       `"invoke":${at},"return":${at + 1},"status":"ok","token":"t"}\n`;

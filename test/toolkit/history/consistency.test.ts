@@ -7,7 +7,7 @@ import type { Random } from './generator.ts';
 
 type Row = [process: number, op: 'get' | 'put', key: string, value: unknown];
 
-/** One after the other; a get carries what it saw. */
+/** Builds a history of non-overlapping operations. The value of a get is its result. */
 function rows(...all: Row[]): Operation[] {
   return all.map(([process, op, key, value], at) => ({
     ...{ process, op, key, status: 'ok' as const, invoke: 2 * at, return: 2 * at + 1 },
@@ -18,7 +18,10 @@ function rows(...all: Row[]): Operation[] {
 const long = process.env['BISIM_LONG'] === '1';
 const seed = Date.now() & 0x7fffffff;
 
-/** Unique writes and guessed reads of a few processes. */
+/**
+ * A random history of three processes, in which writes are unique and each read returns a random
+ * value of its key. `info` is the percentage of writes with an unknown outcome.
+ */
 function guessed(random: Random, size: number, info: number): Operation[] {
   const written: Record<string, unknown[]> = { x: [null], y: [null] };
   const all = Array.from({ length: size }, (_, at): Row => {
@@ -37,7 +40,7 @@ function guessed(random: Random, size: number, info: number): Operation[] {
 }
 
 describe('checkSequential', () => {
-  it('allows stale reads, but no two processes that see two writes in opposite orders', () => {
+  it('allows stale reads, but not two processes that see two writes in opposite orders', () => {
     const stale = rows([1, 'put', 'x', 1], [2, 'get', 'x', null]);
     expect(checkSequential(stale, kv).verdict).toBe('ok');
     const opposite = rows(
@@ -101,7 +104,7 @@ describe('checkCausal', () => {
         [2, 'get', 'x', 4],
       ),
     ],
-  ] as const)('names %s', (name, level, history) => {
+  ] as const)('reports %s', (name, level, history) => {
     const found = checkCausal(history, level);
     expect(found.verdict).toBe('violation');
     expect(found.anomaly).toBe(name);
@@ -138,7 +141,7 @@ describe('checkSessions', () => {
       'monotonic-reads',
       rows([1, 'put', 'x', 1], [1, 'put', 'x', 2], [2, 'get', 'x', 2], [2, 'get', 'x', 1]),
     ],
-  ] as const)('finds that %s is broken', (guarantee, history) => {
+  ] as const)('detects a violation of %s', (guarantee, history) => {
     const found = checkSessions(history, [guarantee]);
     expect(found.verdict).toBe('violation');
     expect(found.anomaly).toBe(guarantee);
@@ -147,7 +150,7 @@ describe('checkSessions', () => {
   it.each([
     ['monotonic-writes', free(rows([1, 'put', 'x', 1], [1, 'put', 'x', 2]))],
     ['writes-follow-reads', free(rows([2, 'put', 'x', 2], [1, 'get', 'x', 2], [1, 'put', 'x', 1]))],
-  ] as const)('finds %s broken by log positions', (guarantee, history) => {
+  ] as const)('detects a violation of %s from log positions', (guarantee, history) => {
     const positions = history.map((o) =>
       o.op === 'put'
         ? { ...o, position: 10 - (o.value as number) * (guarantee === 'monotonic-writes' ? 1 : -1) }
@@ -157,7 +160,7 @@ describe('checkSessions', () => {
     expect(checkSessions(positions, [guarantee]).anomaly).toBe(guarantee);
   });
 
-  it('finds what only several guarantees together forbid', () => {
+  it('detects a history that only a combination of guarantees forbids', () => {
     const all: SessionGuarantee[] = ['monotonic-reads', 'monotonic-writes'];
     const history = free(
       rows([1, 'put', 'x', 1], [1, 'put', 'x', 2], [2, 'get', 'x', 2], [2, 'get', 'x', 1]),

@@ -1,12 +1,13 @@
 /**
- * Sequential and causal consistency by their definitions, for a handful of operations on
- * registers: every order, and every causal order, is tried. Obviously right, and slow.
+ * Brute-force checkers of sequential and causal consistency, for a handful of operations on
+ * registers. They follow the definitions and try every total order and every causal order. They are
+ * slow, but simple enough to trust.
  */
 import type { Operation } from '../../../conformance/history.ts';
 
 const key = (o: Operation): string => JSON.stringify(o.key);
 
-/** Some order of all is legal and keeps the order of each process. */
+/** Whether some total order of the operations is legal and preserves the order of each process. */
 export function sequentialOrderExists(history: readonly Operation[]): boolean {
   const run = (left: readonly Operation[], store: ReadonlyMap<string, unknown>): boolean =>
     left.every((o) => o.status === 'info') ||
@@ -26,7 +27,7 @@ export function sequentialOrderExists(history: readonly Operation[]): boolean {
 
 type Relation = readonly (readonly boolean[])[];
 
-/** All strict partial orders on `size` things, as closed relations. */
+/** All strict partial orders on `size` elements, as transitively closed relations. */
 export function* partialOrders(size: number): Iterable<Relation> {
   if (size === 0) {
     yield [];
@@ -57,9 +58,10 @@ function closed(relation: Relation): boolean {
 }
 
 /**
- * causal: some causal order holds each process's order, and every operation is legal after some
- * order of what comes before it, where only its own result counts. causal-memory: the results of
- * its process count. causal-convergence: one order of all serves every operation.
+ * Whether some causal order contains program order and satisfies `level`:
+ * - causal: each operation's own result is legal in some serialization of its causal past.
+ * - causal-memory: the earlier results of the same process must be legal in that serialization too.
+ * - causal-convergence: all operations use the same total order.
  */
 export function causalOrderExists(
   history: readonly Operation[],

@@ -1,5 +1,5 @@
 /**
- * Every consistency level against a brute force of its definition.
+ * Compares the checker of every consistency level with a brute-force version of its definition.
  *
  * The long tier (BISIM_LONG=1) checks 10,000 histories per property; BISIM_SEED sets the seed.
  */

@@ -1,4 +1,7 @@
-/** What the engine spends, in steps and slices: figures that a seed repeats, never times. */
+/**
+ * Tests the cost of the linearizability search. Cost is measured in steps and yields, which are
+ * deterministic for a seed, never in elapsed time.
+ */
 import { describe, expect, it } from 'vitest';
 import { generate } from '../../../bench/history/generate.ts';
 import {
@@ -10,7 +13,10 @@ import {
 import type { Operation, Switches } from '../../../conformance/history.ts';
 import { checkingTurns } from '../../../conformance/history/linearizability.ts';
 
-/** Clients that put, append, cas and delete on one key; some outcomes are unknown. */
+/**
+ * A history of puts, appends, cas and deletes on one key. `info` percent of the outcomes are
+ * unknown.
+ */
 function mixed(clients: number, info: number): Operation[] {
   const set = { kind: 'mixed', operations: 1000, keys: 1, bug: 'none', seed: 7 } as const;
   return generate({ ...set, clients, info }).map((line) => JSON.parse(line) as Operation);
@@ -20,8 +26,8 @@ function check(history: Operation[], switches: Partial<Switches>) {
   return checkLinearizable(history, kv, { switches, maxSteps: 40_000, explainMs: 0 });
 }
 
-describe('what the ideas of the engine save', () => {
-  it('narrower spans place an append of unknown outcome that a get has seen', () => {
+describe('search optimizations', () => {
+  it('interval narrowing saves steps on appends of unknown outcome that a get has seen', () => {
     const history = mixed(50, 5);
 
     const all = check(history, {});
@@ -30,7 +36,7 @@ describe('what the ideas of the engine save', () => {
     expect(all.steps).toBeLessThan(check(history, { narrowing: false }).steps / 4);
   });
 
-  it('a state is kept where no maker can come in time', () => {
+  it('staying in a state that no later write can restore in time saves steps', () => {
     const history = mixed(20, 0);
 
     const all = check(history, {});
@@ -39,7 +45,7 @@ describe('what the ideas of the engine save', () => {
     expect(all.steps).toBeLessThan(check(history, { lastMaker: false }).steps / 2);
   });
 
-  it('keys that are legal in the order of their returns need no search', () => {
+  it('keys that are legal in response order need no search', () => {
     const set = { kind: 'mixed', clients: 10, operations: 1000, keys: 100 } as const;
     const lines = generate({ ...set, info: 5, bug: 'none', seed: 7 });
     const history = lines.map((line) => JSON.parse(line) as Operation);
@@ -61,13 +67,14 @@ describe('what the ideas of the engine save', () => {
     expect(all.steps).toBeLessThan(500);
   });
 
-  it('appends that nobody reads are one effect, whatever they append', () => {
+  it('appends that are never read are interchangeable, whatever their values', () => {
     const append = (process: number): Operation => ({
       ...{ process, op: 'append', key: 'k', value: `x${process};`, result: null },
       ...{ invoke: 0, return: 100, status: 'ok' },
     });
     const appends = Array.from({ length: 30 }, (_, process) => append(process));
-    // Without symmetry there are 2^30 sets of them; the get is impossible after any of them.
+    // Without symmetry reduction there are 2^30 subsets of appends. The get is illegal after each
+    // of them.
     const read: Operation = { ...append(99), op: 'get', value: null, result: null, invoke: 100 };
     const late: Operation = { ...read, process: 98, invoke: 101, return: 102 };
 
@@ -80,8 +87,8 @@ describe('what the ideas of the engine save', () => {
   });
 });
 
-describe('a check that takes long', () => {
-  it('goes on for no more than a thousand steps of search before it yields', () => {
+describe('a long-running check', () => {
+  it('yields at least once per thousand search steps', () => {
     const work = checkingTurns(mixed(50, 0), kv, { maxSteps: 50_000 });
     let yields = 0;
     for (;;) {
@@ -96,7 +103,7 @@ describe('a check that takes long', () => {
     }
   });
 
-  it('explains in turns too, by a few operations also where no time is given', () => {
+  it('also yields while it explains a violation, and names few operations even with no time budget', () => {
     const set = { kind: 'unique', operations: 5000, keys: 1, bug: 'stale', seed: 7 } as const;
     const lines = generate({ ...set, clients: 20, info: 1 });
     let looks = 0;
@@ -119,11 +126,11 @@ describe('a check that takes long', () => {
 
     expect(step.value.verdict).toBe('violation');
     expect(step.value.operationsInvolved?.length).toBeLessThan(50);
-    // Each operation is looked at a few times at most between two yields.
+    // Between two yields, each operation is accessed at most a few times.
     expect(Math.max(...turns, looks)).toBeLessThan(100_000);
   });
 
-  it('lets others run, who may end it', async () => {
+  it('lets other tasks run, which can abort it', async () => {
     const ending = new AbortController();
     const swaps = Array.from({ length: 60 }, (_, process): Operation => {
       const value = [process === 0 ? null : process % 7, (process * 5) % 11];
@@ -139,7 +146,7 @@ describe('a check that takes long', () => {
     await expect(checked).rejects.toThrow('enough');
   });
 
-  it('says unknown when the memory of the search is spent', () => {
+  it('returns unknown when the search reaches its memory limit', () => {
     const { verdict, spent } = checkLinearizable(mixed(50, 0), kv, { maxMemoryBytes: 200_000 });
 
     expect([verdict, spent]).toEqual(['unknown', 'memory']);

@@ -18,7 +18,7 @@ import { generate, randomFrom } from './generator.ts';
 const folder = mkdtempSync(join(tmpdir(), 'bisim-history-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-/** Reads a text that arrives in pieces of `size` bytes. */
+/** Reads a history whose text arrives in chunks of `size` bytes. */
 async function read(text: string, options: ReadOptions = {}, size = 7): Promise<Columns> {
   async function* pieces(): AsyncIterable<Uint8Array> {
     const bytes = Buffer.from(text);
@@ -35,18 +35,18 @@ const lines = (...all: unknown[]): string =>
   all.map((each) => JSON.stringify(each) + '\n').join('');
 
 describe('reading a history file', () => {
-  it('gives back what was written, however the bytes are cut', async () => {
+  it('round-trips a history, however the bytes are chunked', async () => {
     const shape = { clients: 4, operations: 60, keys: 3, values: 3, info: 10, fail: 10, ties: 0 };
     const kinds = ['get', 'put', 'cas', 'append', 'delete'];
     const history = generate({ ...shape, kinds }, randomFrom(3));
 
     const columns = await read([...historyLines(history)].join(''), {}, 13);
 
-    const back = history.map((_, row): Operation => operationAt(columns, row));
-    expect(back).toEqual(history);
+    const decoded = history.map((_, row): Operation => operationAt(columns, row));
+    expect(decoded).toEqual(history);
   });
 
-  it('reads events on separate lines; what is open at the end is info', async () => {
+  it('reads events on separate lines, and marks calls that never return as info', async () => {
     const events = lines(
       { type: 'invoke', process: 'a', op: 'put', key: 'k', value: 1, time: 5 },
       { type: 'invoke', process: 'b', op: 'get', key: 'k', time: 6 },
@@ -65,21 +65,21 @@ describe('reading a history file', () => {
     ['a missing status', { ...put, status: undefined }, '"status"'],
     ['a missing key', { ...put, key: undefined }, '"key": expected with put'],
     ['a get without its result', { ...put, op: 'get', result: undefined }, '"result"'],
-    ['a time that is a text', { ...put, invoke: 'soon' }, 'expected a time: a number, or a date'],
+    ['a time that is not a number or date', { ...put, invoke: 'soon' }, 'expected a time: a number, or a date'],
     ['a return before its invoke', { ...put, invoke: 3 }, 'before its invoke'],
     ['a return of an info operation', { ...put, status: 'info' }, '"return": expected null'],
     ['an ok operation without return', { ...put, return: null }, '"return": expected a time'],
     ['an operation the model does not know', { ...put, op: 'push' }, 'unknown to the model kv'],
     ['a cas without a pair', { ...put, op: 'cas', result: true }, '"value": expected [from, to]'],
     ['a cas without an outcome', { ...put, op: 'cas', value: [1, 2] }, 'expected true or false'],
-    ['what is no object', 7, 'expected an object'],
-  ])('refuses %s, with file and line', async (_what, bad, message) => {
+    ['a line that is not an object', 7, 'expected an object'],
+  ])('rejects %s, with file and line', async (_what, bad, message) => {
     const good = { ...put, process: 9 };
     await expect(read(lines(good, bad))).rejects.toThrow(/^h\.jsonl:2: /);
     await expect(read(lines(good, bad))).rejects.toThrow(message);
   });
 
-  it('refuses a second call of a busy process, and the same operation twice', async () => {
+  it('rejects overlapping calls of one process, duplicate operations and unmatched events', async () => {
     const busy = { ...put, invoke: 1, return: 4 };
     const long = { ...put, return: 3 };
     await expect(read(lines(long, busy))).rejects.toThrow('h.jsonl:2: process 1 calls at 1 while');
@@ -93,7 +93,7 @@ describe('reading a history file', () => {
     );
   });
 
-  it('refuses a torn last line, unless it is told to recover', async () => {
+  it('rejects a torn last line unless recovery is enabled', async () => {
     const torn = lines(put) + JSON.stringify({ ...put, process: 2 }).slice(0, 30);
     await expect(read(torn)).rejects.toThrow('h.jsonl:2: the last line is truncated');
     expect((await read(torn, { recover: true })).count).toBe(1);
@@ -102,7 +102,7 @@ describe('reading a history file', () => {
     );
   });
 
-  it('takes operations with one token as one', async () => {
+  it('merges operations with the same idempotency token', async () => {
     const first = { ...put, status: 'info', return: null, token: 't' };
     const again = { ...put, invoke: 5, return: 8, token: 't' };
 
@@ -114,7 +114,7 @@ describe('reading a history file', () => {
 });
 
 describe('createHistoryRecorder', () => {
-  it('writes what is read back, open calls as info, also after a torn end', async () => {
+  it('writes a readable history in which pending calls are info, even after a torn last line', async () => {
     const to = join(folder, 'recorded.jsonl');
     let now = 0;
     const recorder = createHistoryRecorder({ to, clock: () => (now += 1) });
@@ -145,7 +145,7 @@ describe('linearizeFiles', () => {
   };
   const read_ = { ...put, process: 2, op: 'get', value: null, invoke: 2, return: 3 };
 
-  it('gives the worst verdict, its reason and its operations', async () => {
+  it('returns the worst verdict, with its reason and operations', async () => {
     const good = file('good.jsonl', lines(put, { ...read_, result: 'ä' }));
     const bad = file('bad.jsonl', lines(put, { ...read_, result: null }));
 
@@ -159,7 +159,7 @@ describe('linearizeFiles', () => {
     expect(linearizeText(result.files[1] as (typeof result.files)[0])).toContain('is stale');
   });
 
-  it('refuses what gives no verdict: no file, no operation, no model', async () => {
+  it('rejects missing files, empty histories and unknown models', async () => {
     const empty = file('empty.jsonl', '');
     await expect(linearizeFiles([], { model: 'kv' })).rejects.toThrow('no history file');
     await expect(linearizeFiles([empty], { model: 'kv' })).rejects.toThrow('no operation');

@@ -18,7 +18,7 @@ async function verdict(history: readonly object[], settings: Settings): Promise<
   return files[0]?.verdict as string;
 }
 
-/** The same run of a store that answers 0 where another answers null. */
+/** The same history as seen on a store that returns 0 instead of null for a missing key. */
 function withZeros(history: readonly Operation[]): Operation[] {
   const zero = (value: unknown): unknown => value ?? 0;
   return history.map((o) => {
@@ -28,7 +28,7 @@ function withZeros(history: readonly Operation[]): Operation[] {
 }
 
 describe('a store that reads missing keys as 0', () => {
-  it('is judged as one that reads them as null, at all levels', async () => {
+  it('gets the same verdict at every level as a store that reads them as null', async () => {
     const seed = Date.now() & 0x7fffffff;
     const seen = { ok: 0, violation: 0 } as Record<string, number>;
     for (let at = 0; at < 60; at += 1) {
@@ -54,13 +54,13 @@ describe('a store that reads missing keys as 0', () => {
     expect(Math.min(seen['ok'] as number, seen['violation'] as number)).toBeGreaterThan(10);
   });
 
-  it('says what a read of it alone had to see', async () => {
+  it('is checked against the initial value even if the history is a single read', async () => {
     const read = { process: 1, op: 'read', status: 'ok', result: 0, invoke: 1, return: 2 };
     expect(await verdict([read], { init: 0 })).toBe('ok');
     expect(await verdict([read], { init: '0' })).toBe('violation');
   });
 
-  it('may still hold keys that were filled with 0 before, and read null once deleted', async () => {
+  it('may have keys that were prefilled with 0 and read null once deleted', async () => {
     const get = { process: 1, op: 'get', key: 'a', status: 'ok' };
     const gone = { process: 1, op: 'delete', key: 'a', status: 'ok', invoke: 3, return: 4 };
     const first = { ...get, result: 0, invoke: 1, return: 2 };

@@ -68,7 +68,7 @@ const table = `Client ID,Operation,Key,Value,Start (ms),End (ms)
 2,GET,x,SEEN,1.0,1.5
 `;
 
-/** The report repeats lines, without the name of the logger. */
+/** Jepsen's final report repeats lines of the history, without the logger's name. */
 const logOfRun = (seen: string): string => `lein test
 INFO  jepsen.util - 0\t:invoke\t:write\t4
 INFO  jepsen.util - 0\t:ok\t:write\t4
@@ -85,11 +85,11 @@ const rows = (seen: string): string =>
   `${[1, 2, 3].map((row) => `{:process 0, :type :invoke, :f :write, :value ${row}}{:process 0, :type :ok, :f :write, :value ${row}}`).join('\n')}
 {:process 1, :type :invoke, :f :read}{:process 1, :type :ok, :f :read, :value ${seen}}`;
 
-/** Each as it is right, and with one read changed. */
+/** Each row has a name, the expected model, a valid history, and a variant that is a violation. */
 const histories: readonly (readonly [string, string, string, string])[] = [
   ['Jepsen’s EDN', 'register', register.replace('SEEN', '1'), register.replace('SEEN', 'nil')],
   [
-    ...(['a list of EDN with comments', 'register'] as const),
+    ...(['an EDN list with comments', 'register'] as const),
     `; ok } here\n(${register.replace('SEEN', '1')})`,
     `[${register.replace('SEEN', '2')}]`,
   ],
@@ -98,31 +98,31 @@ const histories: readonly (readonly [string, string, string, string])[] = [
     register.replace('SEEN', '1').replaceAll('{:', '#jepsen.history.Op{:'),
     register.replace('SEEN', '2').replaceAll('{:', '#jepsen.history.Op{:'),
   ],
-  ['a list of JSON', 'register', JSON.stringify(json(1)), JSON.stringify(json(2))],
+  ['a JSON array', 'register', JSON.stringify(json(1)), JSON.stringify(json(2))],
   [
-    ...(['JSON over many lines', 'register'] as const),
+    ...(['multi-line JSON', 'register'] as const),
     json(1)
       .map((each) => JSON.stringify(each, null, 2))
       .join('\n'),
     JSON.stringify({ history: json(null), name: 'x' }, null, 2),
   ],
   [
-    ...(['a log of Jepsen', 'register'] as const),
+    ...(['a Jepsen log', 'register'] as const),
     'starting\n0\t:invoke\t:write\t4\n0\t:ok\t:write\t4\n1 :invoke :read nil\n1 :ok :read 4',
     '0\t:invoke\t:write\t4\n0\t:ok\t:write\t4\n1 :invoke :read nil\n1 :ok :read 3\n',
   ],
   [
-    ...(['the log of a run, which ends with what its checker found', 'register'] as const),
+    ...(['a Jepsen log that ends with the checker’s report', 'register'] as const),
     logOfRun('4'),
     logOfRun('3'),
   ],
   [
-    ...(['rows that are written and read together', 'set'] as const),
+    ...(['rows that are written singly and read as a set', 'set'] as const),
     rows('#{1 2 3}'),
     rows('#{1}'),
   ],
   [
-    ...(['reads of a counter that nobody changes', 'counter'] as const),
+    ...(['reads of a counter that never changes', 'counter'] as const),
     '{:process 0, :type :invoke, :f :read}{:process 0, :type :ok, :f :read, :value 0}',
     '{:process 0, :type :invoke, :f :read}{:process 0, :type :ok, :f :read, :value 0}{:process 0, :type :invoke, :f :add, :value 1}{:process 0, :type :ok, :f :add, :value 1}{:process 0, :type :invoke, :f :read}{:process 0, :type :ok, :f :read, :value 0}',
   ],
@@ -140,9 +140,9 @@ const histories: readonly (readonly [string, string, string, string])[] = [
       .map((each) => JSON.stringify(each, null, 2))
       .join('\n'),
   ],
-  ['a table', 'kv', table.replace('SEEN', '1'), table.replace('SEEN', '2')],
+  ['a CSV file', 'kv', table.replace('SEEN', '1'), table.replace('SEEN', '2')],
   [
-    ...(['a table of a spreadsheet', 'kv'] as const),
+    ...(['a CSV file exported from a spreadsheet', 'kv'] as const),
     `Run of Monday;;;;;\r\n${table.replace('SEEN', '1').replaceAll(',', ';').replaceAll('.', ',').replaceAll('\n', '\r\n')};;;;;`,
     table.replace('SEEN', '""').replaceAll(',', '\t'),
   ],
@@ -152,12 +152,12 @@ const histories: readonly (readonly [string, string, string, string])[] = [
     '{:process 0, :type :invoke, :f :release}{:process 0, :type :ok, :f :release}',
   ],
   [
-    ...(['transactions of Elle', 'transactions'] as const),
+    ...(['Elle transactions', 'transactions'] as const),
     '[{"process":0,"type":"ok","value":[["w",1,1]]},{"process":1,"type":"ok","value":[["r",1,1]]}]',
     '[{"process":0,"type":"fail","value":[["w",1,1]]},{"process":1,"type":"ok","value":[["r",1,1]]}]',
   ],
   [
-    ...(['transactions by session, an access a line', 'transactions'] as const),
+    ...(['transactions by session, one access per line', 'transactions'] as const),
     'w(1,0,0,0)\nw(2,0,0,0)\nw(1,9,7,1)\nr(2,0,8,2)\nr(1,9,8,2)\n',
     'w(1,9,7,1)\nw(1,8,7,2)\nr(1,8,8,3)\nr(1,9,8,4)',
   ],
@@ -168,20 +168,20 @@ const histories: readonly (readonly [string, string, string, string])[] = [
   ],
 ];
 
-describe('histories of other programs, known by their content', () => {
+describe('histories from other programs, detected by content', () => {
   it.each(histories)('%s: model %s', async (_what, model, right, wrong) => {
     const [good, bad] = [await check('x', right), await check('x', wrong)];
 
     expect([good.verdict, good.model, bad.verdict]).toEqual(['ok', model, 'violation']);
   });
 
-  it.each(histories)('%s, however the bytes are cut', async (_what, _model, text) => {
+  it.each(histories)('%s, however the bytes are chunked', async (_what, _model, text) => {
     const whole = await operations(text);
 
     for (const size of [1, 3, 17]) expect(await operations(text, size)).toEqual(whole);
   });
 
-  it('packed, in UTF-16 with a mark and without, with a byte order mark', async () => {
+  it('reads gzip, UTF-16 with and without a byte order mark, and UTF-8 with one', async () => {
     const text = register.replace('SEEN', '2');
     const utf16 = Buffer.from(`\ufeff${text}`, 'utf16le');
     const packed = [gzipSync(text), utf16, utf16.subarray(2), Buffer.from(utf16).swap16()];
@@ -191,7 +191,7 @@ describe('histories of other programs, known by their content', () => {
     }
   });
 
-  it('of a bank whose first balances only reads tell, and of events without a process', async () => {
+  it('infers the initial balances of a bank from reads, and accepts events without a process', async () => {
     const bank = (
       seen: string,
     ): string => `{:type :invoke, :f :transfer, :value {:from 0, :to 1, :amount 5}}
@@ -206,13 +206,13 @@ describe('histories of other programs, known by their content', () => {
     expect((await check('x', bank('{0 5, 1 14}'))).verdict).toBe('violation');
   });
 
-  it('with the line ends of old Macs, and numbers as spreadsheets write them', async () => {
+  it('reads classic Mac line endings, and numbers as spreadsheets write them', async () => {
     const text = table.replace('SEEN', '7').replace('0.5', '5E-01').replaceAll('\n', '\r');
 
     expect((await check('x', text)).reason).toContain('nothing ever wrote 7');
   });
 
-  it('a folder with a file for each client is one history', async () => {
+  it('reads a folder with one file per client as one history', async () => {
     const [put, get] = etcd(2).map((each) => JSON.stringify(each)) as [string, string];
     await check('run/client-1/operations.json', put);
     await expect(check('run/client-2/operations.json', get)).resolves.toMatchObject({
@@ -224,7 +224,7 @@ describe('histories of other programs, known by their content', () => {
     expect(files[0]).toMatchObject({ verdict: 'ok', operations: 2, model: 'etcd' });
   });
 
-  it('a transaction of etcd answers each of its steps, and no more', async () => {
+  it('requires an etcd transaction to have exactly one result per step', async () => {
     const commit = (results: readonly object[]): string => {
       const Txn = { Conditions: [{ Key: 'a', ExpectedRevision: 9 }], OperationsOnFailure: null };
       const Output = { Txn: { Failure: true, Results: results }, Revision: 1 };
@@ -235,7 +235,7 @@ describe('histories of other programs, known by their content', () => {
     expect((await check('x', commit([{ Deleted: 0 }]))).verdict).toBe('violation');
   });
 
-  it('one register needs no key; of several each line names its own', async () => {
+  it('needs no key for a single register, but requires one on every line if any line has one', async () => {
     const write = { process: 1, op: 'write', value: 1, invoke: 1, return: 2, status: 'ok' };
     const read = { process: 1, op: 'read', result: 2, invoke: 3, return: 4, status: 'ok' };
     const lines = (...all: readonly object[]): string =>
@@ -249,7 +249,7 @@ describe('histories of other programs, known by their content', () => {
     );
   });
 
-  it('many registers in one history, a key beside each value', async () => {
+  it('reads several registers from one history whose values are [key value] pairs', async () => {
     const keyed = `{:process 0, :type :invoke, :f :write, :value [3 1]}
       {:process 0, :type :ok, :f :write, :value [3 1]}
       {:process 1, :type :invoke, :f :cas, :value [3 [1 2]]}
@@ -267,7 +267,7 @@ describe('histories of other programs, known by their content', () => {
   });
 });
 
-describe('times as people write them', () => {
+describe('timestamp formats', () => {
   const line = (invoke: unknown, end: unknown, more = '"op":"put","value":1'): string =>
     `{"process":${JSON.stringify(invoke)},${more},"key":"k","invoke":${JSON.stringify(invoke)},` +
     `"return":${JSON.stringify(end)},"status":"ok"}\n`;
@@ -296,7 +296,7 @@ describe('times as people write them', () => {
     expect(found.map(({ invoke }) => invoke)).toEqual(expected);
   });
 
-  it('nanoseconds since 1970, in a table too', async () => {
+  it('nanoseconds since 1970, in a CSV file', async () => {
     const text =
       'process,op,key,value,start_ns,end_ns\n1,put,x,1,1767607212345678901,1767607212345678999\n';
 
@@ -304,10 +304,10 @@ describe('times as people write them', () => {
   });
 });
 
-describe('what cannot be read is told with its place and what to do', () => {
+describe('errors for unreadable input give the location and a remedy', () => {
   it.each([
     [
-      'a cut off object',
+      'a truncated object',
       '[{"process":1,"type":"ok","f":"read"},\n{"proc',
       ':2: the record that starts here is truncated; use --recover',
     ],
@@ -319,60 +319,60 @@ describe('what cannot be read is told with its place and what to do', () => {
     [
       'broken EDN',
       '{:type :ok, :f :read, :process 1}\n{:type :ok :f}',
-      ':2: no EDN: a map has a key without a value',
+      ':2: invalid EDN: a map has a key without a value',
     ],
-    ['a quote that is open', `${table}3,get,"x`, ':4: a quote is never closed'],
+    ['an unclosed quote', `${table}3,get,"x`, ':4: a quote is never closed'],
     [
-      'more cells than names',
+      'more cells than columns',
       `${table}3,get,x,1,2,3,4,5`,
       ':4: 8 cells for 6 columns: quote any cell that contains a ","',
     ],
     [
-      'reads of something else than a register',
+      'reads that do not fit a register',
       '{:type :invoke :f :write :value 4}{:type :ok :f :write :value 4}{:type :invoke :f :read}{:type :ok :f :read :value #{4 5}}',
       'reads return lists or maps, but single values are written: pass a file',
     ],
     [
-      'an event of no type',
+      'an event of an unknown type',
       '{"process":1,"type":"ok","f":"read","value":1}\n{"process":1,"type":"done","f":"read"}',
       ':2: field "type": expected invoke, ok, fail, info, found "done"',
     ],
     [
-      'a status that says little',
+      'an ambiguous status',
       'client,op,key,value,start,end,status\n1,put,x,1,1,2,error',
       ':2: status "error" does not say whether it took effect',
     ],
     [
-      'a table without times',
+      'a CSV file without times',
       'client,op,key,value\n1,put,x,1',
       ':2: no field contains the start time: name it "invoke"',
     ],
     [
-      'operations of no model',
+      'operations that no model has',
       '{"process":1,"op":"fly","invoke":1,"return":2,"status":"ok"}',
       'no model has all the operations fly',
     ],
     [
-      'a packed file of another kind',
+      'an unsupported compression format',
       Buffer.from([0x28, 0xb5, 0x2f, 0xfd, 1, 2]),
       'unpack it first, with zstd -d',
     ],
     [
-      'an archive of files, packed',
+      'a compressed tar archive',
       gzipSync(Buffer.concat([Buffer.alloc(257, 'a'), Buffer.from('ustar'), Buffer.alloc(250)])),
       'unsupported compression or archive format: unpack it first, with tar -xf',
     ],
     [
-      'half a packed file',
+      'a truncated gzip file',
       gzipSync(register.repeat(50)).subarray(0, 60),
       'the compressed file is truncated',
     ],
     [
-      'a get that tells its key as something else',
+      'a get whose key is in an unexpected field',
       '{"id":1,"process":"c","f":"get","call":1,"return":2,"input":"k1","output":"v1"}',
       ':1: get has "k1" as its input, and no field contains the key: name it "key"',
     ],
-    ['what is no history', 'hello\nworld\n', ':1: '],
+    ['a file that is not a history', 'hello\nworld\n', ':1: '],
   ])('%s', async (_what, text, message) => {
     await expect(check('x', text)).rejects.toThrow(message);
   });

@@ -1,6 +1,6 @@
 /**
- * The differential fuzzer: small histories, right and damaged, given to a checker and to brute
- * force. fast-check draws the cases; its seed is printed by the caller.
+ * A differential fuzzer that compares a checker with brute force on small valid and corrupted
+ * histories. fast-check generates the cases, and the caller prints the seed.
  */
 import fc from 'fast-check';
 import type { HistoryResult, Operation } from '../../../conformance/history.ts';
@@ -11,7 +11,7 @@ import { isLinearizable } from './oracle.ts';
 export interface FuzzResult {
   readonly histories: number;
   readonly violations: number;
-  /** The history the two disagree on, and what each said. */
+  /** The history on which the checker and brute force disagree, with both verdicts. */
   readonly difference?: string;
 }
 

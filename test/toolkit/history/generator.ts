@@ -1,6 +1,7 @@
 /**
- * Histories from a seed: clients of a real store whose operations take effect at one moment
- * between call and return, so they are linearizable by construction; and anomalies to inject.
+ * Generates histories from a seed, and injects anomalies into them. Clients run against an
+ * in-memory store in which each operation takes effect at one instant between its call and its
+ * return, so the histories are linearizable by construction.
  */
 import type { Operation } from '../../../conformance/history.ts';
 
@@ -9,19 +10,25 @@ export interface Shape {
   readonly operations: number;
   readonly keys: number;
   readonly values: number;
-  /** Drawn from; repeat one to make it more frequent. */
+  /** The operation names to sample from. Repeat a name to make it more frequent. */
   readonly kinds: readonly string[];
-  /** Chances out of 100. */
+  /**
+   * `info`, `fail` and `ties` are the percent chances of an unknown outcome, a failure and a tied
+   * timestamp.
+   */
   readonly info: number;
   readonly fail: number;
   readonly ties: number;
-  /** Every written value is new. */
+  /** Whether every written value is distinct. */
   readonly unique?: boolean;
 }
 
 export type Random = (below: number) => number;
 
-/** mulberry32: whole numbers below the given one. */
+/**
+ * The mulberry32 generator. The returned function yields integers from 0 up to, but excluding, its
+ * argument.
+ */
 export function randomFrom(seed: number): Random {
   let a = seed | 0;
   return (below) => {
@@ -115,7 +122,7 @@ function applyOnce(running: Running, store: Map<number, unknown>): void {
   }
 }
 
-/** What a faulty store might have answered instead. Not always a violation. */
+/** Changes one result, as a faulty store might. The new history is not always a violation. */
 export function corrupt(history: readonly Operation[], random: Random): Operation[] {
   const damaged = [...history];
   const reads = indexes(damaged, (o) => o.status === 'ok' && o.op === 'get');
@@ -133,7 +140,10 @@ export function corrupt(history: readonly Operation[], random: Random): Operatio
   return damaged;
 }
 
-/** Another value of the key: stale, or the one before a lost update. */
+/**
+ * A random value that the read's key had at some time, which simulates a stale read or a lost
+ * update.
+ */
 function another(history: readonly Operation[], read: Operation, random: Random): unknown {
   const seen = history.filter((o) => o.key === read.key && o.op === 'get').map((o) => o.result);
   const put = history.filter((o) => o.key === read.key && o.op === 'put').map((o) => o.value);
@@ -145,7 +155,7 @@ function indexes(history: readonly Operation[], which: (o: Operation) => boolean
   return history.flatMap((o, at) => (which(o) ? [at] : []));
 }
 
-/** A small shape for comparison with the oracle. */
+/** A shape that is small enough for the brute-force oracle. */
 export function smallShape(random: Random): Shape {
   const sets = [
     ['get', 'put'],

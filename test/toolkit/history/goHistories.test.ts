@@ -13,17 +13,17 @@ async function verdict(operations: readonly string[]): Promise<string> {
   return files[0]?.verdict as string;
 }
 
-/** Porcupine's operations as json.Marshal writes them, one after the other. */
+/** Non-overlapping Porcupine operations, as Go's json.Marshal writes them. */
 function marshalled(calls: readonly (readonly [input: object, output: unknown])[]): string[] {
   return calls.map(([Input, Output], at) => {
     return JSON.stringify({ ClientId: at, Input, Call: 10 * at, Output, Return: 10 * at + 5 });
   });
 }
 
-describe('Porcupine operations with fields of every kind, the unused ones zero', () => {
+describe('Porcupine operations whose unused fields hold zero values', () => {
   it.each([
     [
-      'a flag for what was done',
+      'a boolean field selects the operation',
       (seen: string) => [
         [
           { Put: false, K: 'a', V: '' },
@@ -44,7 +44,7 @@ describe('Porcupine operations with fields of every kind, the unused ones zero',
       ],
     ],
     [
-      'what was read alone, the empty text where nothing is',
+      'the output is the bare value, and an empty string means absent',
       (seen: string) => [
         [{ Key: 0, Write: false, Value: '' }, ''] as const,
         [{ Key: 0, Write: true, Value: 'x' }, null] as const,
@@ -57,7 +57,7 @@ describe('Porcupine operations with fields of every kind, the unused ones zero',
     expect(await verdict(marshalled(calls('y')))).toBe('violation');
   });
 
-  it('a register that begins at 0 and has no key', async () => {
+  it('a register that starts at 0 and has no key', async () => {
     const get = { Op: 'get', Value: 0 };
     const set = { Op: 'set', Value: 7 };
     expect(
@@ -80,7 +80,7 @@ describe('Porcupine operations with fields of every kind, the unused ones zero',
     ).toBe('violation');
   });
 
-  it('the largest integer as the end of what never ended', async () => {
+  it('the largest int64 as the return time of a pending operation', async () => {
     const [put = '', get = ''] = marshalled([
       [{ Op: 'put', Key: 'a', Value: 'x' }, {}],
       [{ Op: 'get', Key: 'a', Value: '' }, { Value: '' }],

@@ -1,4 +1,7 @@
-/** Session guarantees and staleness: histories that are easy to pass wrongly, and tiny ones by brute force. */
+/**
+ * Tests session guarantees and staleness, on violations that are easy to miss and on tiny histories
+ * that are checked by brute force.
+ */
 import { describe, expect, it } from 'vitest';
 import { checkCausal, checkSessions, checkStaleness } from '../../../conformance/history.ts';
 import type { Operation, SessionGuarantee } from '../../../conformance/history.ts';
@@ -25,32 +28,32 @@ const remove = (process: number, span: Span): Operation => ({
 
 const cases: [string, SessionGuarantee, Operation[]][] = [
   [
-    'null, with a delete only later',
+    'a read of null that precedes the only delete',
     'read-your-writes',
     [put(1, 1, [0, 1]), get(1, null, [1000, 1001]), remove(2, [2000, 2001])],
   ],
   [
-    'null, with a delete that was written over',
+    'a read of null after the delete was overwritten',
     'read-your-writes',
     [remove(2, [0, 1]), put(1, 1, [2, 3]), get(1, null, [4, 5])],
   ],
   [
-    'a write before the last',
+    'a read that misses an earlier own write at a higher position',
     'read-your-writes',
     [put(1, 1, [0, 1], 2), put(1, 2, [2, 3], 1), get(1, 2, [4, 5])],
   ],
   [
-    'one of two writes at one position',
+    'a read that misses one of two writes at the same position',
     'read-your-writes',
     [put(1, 1, [0, 9], 1), put(2, 2, [0, 9], 2), put(3, 3, [0, 9], 2), get(3, 1, [10, 11])],
   ],
   [
-    'a write without a position among others',
+    'a stale read of the only write without a position',
     'read-your-writes',
     [put(1, 1, [0, 1]), put(2, 2, [2, 3], 5), put(3, 3, [4, 5], 4), get(3, 1, [6, 7])],
   ],
   [
-    'a read before the last',
+    'a write positioned before a read other than the latest',
     'writes-follow-reads',
     [
       put(2, 1, [0, 1], 1),
@@ -61,7 +64,7 @@ const cases: [string, SessionGuarantee, Operation[]][] = [
     ],
   ],
   [
-    'a write between that overlaps both',
+    'reads that go back through a write that overlaps both others',
     'monotonic-reads',
     [
       put(2, 1, [0, 1]),
@@ -72,11 +75,11 @@ const cases: [string, SessionGuarantee, Operation[]][] = [
       get(1, 1, [10, 11]),
     ],
   ],
-  ['positions that go back', 'monotonic-writes', [put(1, 1, [0, 1], 2), put(1, 2, [2, 3], 1)]],
+  ['decreasing positions', 'monotonic-writes', [put(1, 1, [0, 1], 2), put(1, 2, [2, 3], 1)]],
 ];
 
-describe('a guarantee that is asked for alone', () => {
-  it.each(cases)('is broken by %s: %s', (_, guarantee, history) => {
+describe('a single requested guarantee', () => {
+  it.each(cases)('is violated by %s: %s', (_, guarantee, history) => {
     const report = checkStaleness(history, { sessions: [guarantee] });
 
     expect(checkSessions(history, [guarantee]).anomaly).toBe(guarantee);
@@ -84,19 +87,19 @@ describe('a guarantee that is asked for alone', () => {
     expect(report.broken.map((each) => each.guarantee)).toContain(guarantee);
   });
 
-  it('is not blamed where positions and times contradict each other', () => {
+  it('is not blamed if log positions and timestamps contradict each other', () => {
     const history = [put(1, 1, [0, 1], 2), put(2, 2, [2, 3]), put(3, 3, [4, 5], 1)];
     expect(checkSessions(history, ['monotonic-reads']).anomaly).toBe('no-version-order');
   });
 });
 
 describe('the source of a read', () => {
-  it('is no delete that began after it', () => {
+  it('cannot be a delete that started after the read', () => {
     const history = [put(1, 1, [0, 1]), get(1, null, [1000, 1001]), remove(2, [2000, 2001])];
     expect(checkStaleness(history, { staleness: 10 }).reason).toContain('stale by 999');
   });
 
-  it('is not the operation itself, nor the next of its process', () => {
+  it('cannot be the operation itself, or the next operation of its process', () => {
     const swap = { ...put(1, [7, 7], [0, 1]), op: 'cas', result: true };
     expect(checkSessions([swap], sessionGuarantees).anomaly).toBe('phantom');
     expect(checkCausal([swap]).anomaly).toBe('ThinAirRead');
@@ -105,7 +108,10 @@ describe('the source of a read', () => {
   });
 });
 
-/** Up to three processes on one key, with ties, twice-written values and unknown outcomes. */
+/**
+ * A random history of up to three processes on one key, with tied timestamps, repeated values and
+ * unknown outcomes.
+ */
 function tiny(random: Random): Operation[] {
   const clocks = [0, 0, 0];
   const values: unknown[] = [null];
@@ -130,7 +136,7 @@ describe('tiny histories', () => {
   const seed = Date.now() & 0x7fffffff;
   const runs = process.env['BISIM_LONG'] === '1' ? 100_000 : 1000;
 
-  it('are never accused wrongly, nor passed wrongly where each read has one source', () => {
+  it('produce no false violation, and no missed violation if each read has one source', () => {
     const counts = { held: 0, broken: 0 };
     for (let run = 0; run < runs; run += 1) {
       const random = randomFrom(seed + run);
@@ -148,7 +154,7 @@ describe('tiny histories', () => {
     expect(Math.min(counts.held, counts.broken)).toBeGreaterThan(100);
   });
 
-  it('are as stale as the definition says', () => {
+  it('have the staleness that the definition gives', () => {
     for (let run = 0; run < runs; run += 1) {
       const history = tiny(randomFrom(seed + run));
       const { worst } = checkStaleness(history);
@@ -157,15 +163,15 @@ describe('tiny histories', () => {
   });
 });
 
-describe('a history of more operations than a call takes arguments', () => {
-  it('is checked', () => {
+describe('a history with more operations than a function call accepts arguments', () => {
+  it('is checked without a stack overflow', () => {
     const refused = { ...put(1, [1, 2], [0, 0]), op: 'cas', result: false };
     const history = new Array<Operation>(140_000).fill(refused);
     expect(checkSessions(history, ['monotonic-writes']).verdict).toBe('ok');
   });
 });
 
-it('takes the attempts under one token for one write', () => {
+it('treats attempts with the same idempotency token as one write', () => {
   const history: Operation[] = [
     { ...put(1, 'a', [0, 1]), return: null, status: 'info', token: 't' },
     put(2, 'b', [3, 4]),
@@ -177,7 +183,7 @@ it('takes the attempts under one token for one write', () => {
   expect(checkStaleness(history, { sessions }).verdict).toBe('ok');
 });
 
-it('names the operations that break a guarantee which was asked for, of a strong read too', () => {
+it('reports the operations that violate a requested guarantee, even for a strongly consistent read', () => {
   const history = [put(1, 'a', [0, 1]), { ...get(1, null, [2, 3]), eventual: false }];
   expect(checkStaleness(history, { sessions: ['read-your-writes'] })).toMatchObject({
     verdict: 'violation',

@@ -32,15 +32,15 @@ const thrown = (): never => {
   throw new Error('boom');
 };
 
-describe("a user's model", () => {
-  it('is stepped and decides', () => {
+describe('a user-defined model', () => {
+  it('is executed and determines the verdict', () => {
     expect(checkLinearizable(history, stack).verdict).toBe('ok');
     expect(checkLinearizable([...history, history[2] as Operation], stack).verdict).toBe(
       'violation',
     );
   });
 
-  it('may be an object of a class with private fields', () => {
+  it('may be an instance of a class with private fields', () => {
     class Stack implements Model {
       readonly name = 'stack';
       readonly operations = stack.operations;
@@ -65,23 +65,23 @@ describe("a user's model", () => {
     ['throws in partition', { partition: thrown }, 'partition fails on push 1'],
     ['throws in hash', { hash: thrown }, 'hash fails: boom'],
     ['throws in equal', { hash: () => 1, equal: thrown }, 'equal fails: boom'],
-    ['hashes to nothing', { hash: () => NaN }, 'hash returned NaN'],
-    ['answers later', { step: () => Promise.resolve([]) }, 'returned a promise'],
+    ['hashes to NaN', { hash: () => NaN }, 'hash returned NaN'],
+    ['is asynchronous', { step: () => Promise.resolve([]) }, 'returned a promise'],
     [
-      'changes the state it is given',
+      'mutates its input state',
       { step: (state, { value }) => ((state as unknown[]).push(value), state) },
       'step mutates its input state',
     ],
     [
-      'changes a map it is given',
+      'mutates its input map',
       {
         init: new Map(),
         step: (state, { value }) => new Map((state as Map<unknown, unknown>).set(value, 1)),
       },
       'step mutates its input state',
     ],
-    ['answers in two ways', { step: () => (count += 1) }, 'step is nondeterministic'],
-  ])('that %s decides nothing', (_what, broken, message) => {
+    ['is nondeterministic', { step: () => (count += 1) }, 'step is nondeterministic'],
+  ])('that %s causes an error instead of a verdict', (_what, broken, message) => {
     expect(() => checkLinearizable(history, { ...stack, ...broken })).toThrow(message);
   });
 
@@ -89,21 +89,21 @@ describe("a user's model", () => {
     ['no object', '5', 'is not an object'],
     ['no name', '{}', 'name is not a string'],
     ['no operations', "{ name: 's', operations: [] }", 'operations are not a list'],
-    ['no first state', "{ name: 's', operations: ['a'] }", 'without init'],
-    ['a function as first state', "{ name: 's', operations: ['a'], init() {} }", 'init is a func'],
+    ['no initial state', "{ name: 's', operations: ['a'] }", 'without init'],
+    ['a function as initial state', "{ name: 's', operations: ['a'], init() {} }", 'init is a func'],
     ['no step', "{ name: 's', operations: ['a'], init: 0 }", 'without a function step'],
     [
-      'a hash that is none',
+      'a hash that is not a function',
       "{ name: 's', operations: ['a'], init: 0, step() {}, hash: 1 }",
       'hash',
     ],
-  ])('with %s is refused where it is loaded', async (what, text, message) => {
+  ])('with %s is rejected when it is loaded', async (what, text, message) => {
     const file = `${what.replaceAll(' ', '-')}.ts`;
     writeFileSync(join(folder, file), `export const model = ${text};`);
     await expect(modelFor(`./${file}`, folder)).rejects.toThrow(message);
   });
 
-  /** `bisim linearize` with a model whose step says so and never comes back. */
+  /** Starts `bisim linearize` with a model whose step prints "stepping" and then loops forever. */
   function endless(...flags: string[]) {
     writeFileSync(
       join(folder, 'endless.ts'),
@@ -120,7 +120,7 @@ describe("a user's model", () => {
     return spawn(process.execPath, args, { cwd: folder, stdio: ['ignore', 'pipe', 'ignore'] });
   }
 
-  it('that never comes back is ended by the first signal', async () => {
+  it('that never returns is stopped by the first signal', async () => {
     const child = endless();
     await once(child.stdout, 'data');
     child.kill('SIGINT');
@@ -128,14 +128,14 @@ describe("a user's model", () => {
     expect(await once(child, 'close')).toEqual([130, null]);
   });
 
-  it('that is slower than the limit leaves the history undecided', async () => {
+  it('that exceeds the time limit leaves the history undecided', async () => {
     const child = endless('--limit', '50ms');
     child.stdout.resume();
 
     expect(await once(child, 'close')).toEqual([4, null]);
   });
 
-  it('that never comes back from one history hides no violation of another', async () => {
+  it('that hangs on one history does not hide a violation in another', async () => {
     writeFileSync(
       join(folder, 'sometimes.ts'),
       `export const model = { name: 's', operations: ['push', 'pop'], init: 0,

@@ -15,7 +15,7 @@ import { isLinearizable } from './oracle.ts';
 
 type Row = [op: string, value: unknown, result: unknown, invoke: number, end: number | null];
 
-/** Operations on key k, each by a process of its own. */
+/** Builds operations on key k, each from a different process. */
 function rows(...all: Row[]): Operation[] {
   return all.map(([op, value, result, invoke, end], process) => ({
     ...{ process, op, key: 'k', value, result, invoke, return: end },
@@ -28,7 +28,7 @@ const verdict = (history: Operation[]): string => checkLinearizable(history, kv)
 describe('historyOf', () => {
   const put: HistoryEvent = { type: 'invoke', process: 1, op: 'put', key: 'k', value: 'a' };
 
-  it('pairs each return with the open call of its process, index as time', () => {
+  it('pairs each return with the pending call of its process, and uses indexes as times', () => {
     const events: HistoryEvent[] = [
       put,
       { type: 'invoke', process: 2, op: 'get', key: 'k' },
@@ -44,7 +44,7 @@ describe('historyOf', () => {
     ]);
   });
 
-  it('makes what never returned, and what returned unknown, info', () => {
+  it('marks calls that never return, or return an unknown outcome, as info', () => {
     const other: HistoryEvent = { ...put, process: 2 };
     const operations = historyOf([put, other, { type: 'return', process: 2, status: 'info' }]);
 
@@ -54,7 +54,7 @@ describe('historyOf', () => {
     ]);
   });
 
-  it('refuses a return from nothing and a second call of a busy process', () => {
+  it('rejects a return without a call, and a second call of a busy process', () => {
     expect(() => historyOf([{ type: 'return', process: 1, status: 'ok' }])).toThrow(HistoryError);
     expect(() => historyOf([put, put])).toThrow('event 1: process 1 invokes put');
   });
@@ -80,7 +80,7 @@ describe('checkLinearizable', () => {
     expect(result.operationsInvolved?.length).toBeGreaterThan(0);
   });
 
-  it('lets an info put take effect long after, or never', () => {
+  it('lets an info put take effect much later, or never', () => {
     const late = rows(['put', 'a', null, 0, null], ['get', null, null, 5, 6]);
     expect(verdict(late)).toBe('ok');
     expect(verdict([...late, ...rows(['get', null, 'a', 7, 8])])).toBe('ok');
@@ -89,7 +89,7 @@ describe('checkLinearizable', () => {
     );
   });
 
-  it('takes a failed cas as a read of another value', () => {
+  it('treats a failed cas as a read of a different value', () => {
     const put: Row = ['put', 'a', null, 0, 1];
     expect(verdict(rows(put, ['cas', ['b', 'c'], false, 2, 3]))).toBe('ok');
     expect(verdict(rows(put, ['cas', ['a', 'c'], false, 2, 3]))).toBe('violation');
@@ -102,12 +102,12 @@ describe('checkLinearizable', () => {
     expect(verdict(touching)).toBe('ok');
   });
 
-  it('takes no part of a failed operation', () => {
+  it('gives a failed operation no effect', () => {
     const failed = rows(['put', 'a', null, 0, 1]).map((o) => ({ ...o, status: 'fail' as const }));
     expect(verdict([...failed, ...rows(['get', null, 'a', 2, 3])])).toBe('violation');
   });
 
-  it('leaves eventual reads out, but not values that nobody wrote', () => {
+  it('lets eventual reads be stale, but not return values that were never written', () => {
     const put = rows(['put', 'a', null, 0, 1], ['put', 'b', null, 2, 3]);
     const read = (result: unknown): Operation[] =>
       rows(['get', null, result, 4, 5]).map((o) => ({ ...o, eventual: true }));
@@ -117,12 +117,13 @@ describe('checkLinearizable', () => {
     expect(verdict([...put, ...read('z')])).toBe('violation');
   });
 
-  it('refuses an operation the model does not know', () => {
+  it('rejects an operation that the model does not know', () => {
     expect(() => verdict(rows(['increment', 1, null, 0, 1]))).toThrow('unknown to the model kv');
   });
 
-  it('says unknown, with the key, when the budget is spent', () => {
-    // Concurrent cas are the edges of a graph to be walked in one go, which cannot be done here.
+  it('returns unknown and names the key when the step budget is exhausted', () => {
+    // Ordering these concurrent cas operations means finding an Euler path in the graph of their
+    // values, and this graph has none.
     const random = randomFrom(5);
     const hard = rows(
       ...Array.from({ length: 40 }, (_, i): Row => {
@@ -138,8 +139,8 @@ describe('checkLinearizable', () => {
   });
 });
 
-describe('a violation says why', () => {
-  it('names the stale read, the write over it and the write it saw', () => {
+describe('the explanation of a violation', () => {
+  it('names the stale read, the write that it saw and the write that overwrote it', () => {
     const noise = Array.from({ length: 20 }, (_, i): Row => ['put', `n${i}`, null, -40 + i, -20]);
     const stale = rows(
       ...noise,
@@ -158,7 +159,7 @@ describe('a violation says why', () => {
     expect(result.minimal).toBe(true);
   });
 
-  it('shows the longest legal beginning and why nothing can follow it', () => {
+  it('shows the longest legal prefix and why no operation can extend it', () => {
     const swap = (process: number): Operation => ({
       ...{ process, op: 'cas', key: 'k', value: ['a', 'b'], result: true, status: 'ok' },
       ...{ invoke: 10, return: 20 },
@@ -184,14 +185,14 @@ describe('against brute force', () => {
         `${found.violations} violations`,
     );
 
-  it(`agrees on ${runs} small histories, right and damaged`, { timeout: 600_000 }, () => {
+  it(`agrees on ${runs} small histories, both valid and corrupted`, { timeout: 600_000 }, () => {
     const found = fuzz(runs, fresh, (history) => checkLinearizable(history, kv));
     report('all switches on', found);
     expect(found.difference).toBeUndefined();
     expect(found.violations).toBeGreaterThan(runs / 10);
   });
 
-  it('agrees with any of its ideas turned off', { timeout: 600_000 }, () => {
+  it('agrees with any subset of its optimizations turned off', { timeout: 600_000 }, () => {
     const found = fuzz(runs / 2, fresh + 1, (history, random) => {
       const names = Object.keys(allOn) as (keyof Switches)[];
       const on = names.map((name) => [name, random(2) === 0]);
@@ -201,7 +202,7 @@ describe('against brute force', () => {
     expect(found.difference).toBeUndefined();
   });
 
-  it('names operations that violate on their own', () => {
+  it('reports operations that are a violation on their own', () => {
     fuzz(2000, fresh + 2, (history) => {
       const result = checkLinearizable(history, kv);
       if (result.verdict === 'violation') {
@@ -215,7 +216,7 @@ describe('against brute force', () => {
   it.each([
     ['forgets info operations', (h: Operation[]) => h.filter((o) => o.status !== 'info')],
     ['lets failed operations take effect', (h: Operation[]) => h.map(asOk)],
-    ['never looks at failed cas', (h: Operation[]) => h.filter((o) => o.result !== false)],
+    ['ignores failed cas operations', (h: Operation[]) => h.filter((o) => o.result !== false)],
     ['ignores real time', (h: Operation[]) => h.map((o) => ({ ...o, invoke: 0 }))],
   ])('catches a checker that %s', (_name, broken) => {
     const found = fuzz(2000, fresh + 3, (history) => checkLinearizable(broken(history), kv));
@@ -232,7 +233,7 @@ describe('against brute force', () => {
     }
   });
 
-  it('gives the same answer asynchronously, and stops when told to', async () => {
+  it('gives the same result asynchronously, and stops when aborted', async () => {
     for (let case_ = 0; case_ < 200; case_ += 1) {
       const random = randomFrom(fresh + case_);
       const history = corrupt(generate(smallShape(random), random), random);

@@ -10,7 +10,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 
 type Line = Partial<Operation> | string;
 
-/** Lines of a file; each operation after the other, where it says nothing else. */
+/** Writes a history file. Operations do not overlap unless a line sets its own times. */
 function file(name: string, ...lines: readonly Line[]): string {
   const path = join(folder, name);
   const texts = lines.map((line, at) => {
@@ -28,7 +28,10 @@ async function checked(path: string, model: Model | string, consistency = 'linea
   return files[0] as FileResult;
 }
 
-/** Members as one text, as many write it: what looks the same there is the same to the model. */
+/**
+ * A log that joins its entries into one string, as many users' models do. The model cannot
+ * distinguish values that print the same.
+ */
 const log: Model<string> = {
   name: 'log',
   operations: ['append', 'read'],
@@ -42,7 +45,7 @@ const log: Model<string> = {
   refuses: ({ value }) => (typeof value === 'object' && value !== null ? 'an object' : undefined),
 };
 
-/** Only who holds the lock may release it. */
+/** A lock that only its holder may release. */
 const lock: Model<unknown> = {
   name: 'lock',
   operations: ['acquire', 'release'],
@@ -53,8 +56,8 @@ const lock: Model<unknown> = {
   },
 };
 
-describe("a user's model tells apart", () => {
-  it('two integers beyond 2^53, which it sees as BigInts', async () => {
+describe('a user-defined model distinguishes', () => {
+  it('two integers beyond 2^53, which it receives as BigInts', async () => {
     const append = '{"process":1,"op":"append","value":11078887432134085092,"invoke":1,"return":2,';
     const read = '{"process":2,"op":"read","result":[11078887432134085093],"invoke":3,"return":4,';
     const path = file('ids.jsonl', `${append}"status":"ok"}`, `${read}"status":"ok"}`);
@@ -70,7 +73,7 @@ describe("a user's model tells apart", () => {
     expect((await checked(right, log as Model)).verdict).toBe('ok');
   });
 
-  it('who did something, where it looks', () => {
+  it('processes, if it reads the process field', () => {
     const history = (...steps: [process: number, op: string][]): Operation[] =>
       steps.map(([process, op], at) => {
         return { process, op, invoke: 2 * at, return: 2 * at + 1, status: 'ok' };
@@ -83,7 +86,7 @@ describe("a user's model tells apart", () => {
     expect(checkLinearizable(stolen, lock).verdict).toBe('violation');
   });
 
-  it('long keys that begin and end the same, where keys are not checked apart', () => {
+  it('long keys that differ only in the middle, when the history is not split by key', () => {
     const key = (middle: string): string => 'x'.repeat(50) + middle + 'y'.repeat(50);
     const switches = { splitByKey: false };
     const put = { process: 1, op: 'push', key: key('1'), value: 1, invoke: 0, return: 1 } as const;
@@ -104,7 +107,7 @@ describe("a user's model tells apart", () => {
 
 describe('a history file', () => {
   it.each(['1234567890.12345678', '9.0071992547409925', '1e-400'])(
-    'is refused where a number would be rounded to its neighbour: %s',
+    'is rejected if a number would be rounded: %s',
     async (number) => {
       const line = `{"process":1,"op":"put","key":"k","value":${number},"invoke":1,"return":2,"status":"ok"}`;
       const bytes = [Buffer.from(line)];
@@ -119,11 +122,11 @@ describe('a history file', () => {
   );
 
   it('may count time in nanoseconds since 1970', async () => {
-    const at = (process: number, what: string, invoke: string, end: string): string =>
+    const line = (process: number, what: string, invoke: string, end: string): string =>
       `{"process":${process},"key":"k",${what},"invoke":${invoke},"return":${end},"status":"ok"}`;
-    const put = at(1, '"op":"put","value":"a"', '1767607212345678901', '1767607212345678999');
+    const put = line(1, '"op":"put","value":"a"', '1767607212345678901', '1767607212345678999');
     const get = (result: string): string =>
-      at(2, `"op":"get","result":${result}`, '1767607212345679000', '1767607212345679101');
+      line(2, `"op":"get","result":${result}`, '1767607212345679000', '1767607212345679101');
 
     expect((await checked(file('ns.jsonl', put, get('"a"')), 'kv')).verdict).toBe('ok');
     const found = await checked(file('stale.jsonl', put, get('null')), 'kv');
@@ -131,7 +134,7 @@ describe('a history file', () => {
     expect(found.notes).toEqual(['times are relative to the first timestamp, 1767607212345678901']);
   });
 
-  it('may pass 2^53 on its way, as the clock of a machine does that is up for long', async () => {
+  it('may have timestamps that cross 2^53, as on a machine with a long uptime', async () => {
     const event = (type: string, process: number, more: string, time: string): string =>
       `{"type":"${type}","process":${process},${more},"time":${time}}`;
     const path = file(
@@ -145,7 +148,7 @@ describe('a history file', () => {
     expect((await checked(path, 'kv')).reason).toContain('put "k" 1 by 1 [0,93] had completed');
   });
 
-  it('is named with the line where a value is written twice that has to be unique', async () => {
+  it('is rejected, with its name and line, if a value that must be unique is written twice', async () => {
     const write = { op: 'txn', value: [['w', 'x', 1]], result: [] };
     const twice = file('twice.jsonl', write, '', write);
     await expect(checked(twice, 'kv', 'serializable')).rejects.toThrow(

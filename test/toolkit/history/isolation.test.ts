@@ -23,8 +23,9 @@ function txn(name: number, parts: Part[], [invoke, end]: [number, number]): Oper
 }
 
 /**
- * Transactions on snapshots of a store, some taken too early, with blind writes; now and then a
- * read is replaced by another value of the key. In half of the histories some writes are deletes.
+ * A random history of transactions that read from snapshots, some of them stale, and make blind
+ * writes. Occasionally a read returns a different value of its key. In half of the histories, some
+ * writes are deletes.
  */
 function guessed(random: Random): Operation[] {
   const old: Map<string, unknown>[] = [new Map()];
@@ -75,10 +76,10 @@ describe('isolation levels against brute force', () => {
   const runs = isLong ? 40_000 : 1000;
   const seed = Date.now() & 0x7fffffff;
 
-  it.each(oracles)('%s: the same verdict, and never unknown', (level, right) => {
+  it.each(oracles)('%s: gives the same verdict, and never unknown', (level, right) => {
     const counts = { ok: 0, violation: 0, unknown: 0 };
     const few = (): boolean => Math.min(counts.ok, counts.violation) <= runs / 200;
-    // One in a hundred histories breaks the weakest level: with some seeds it takes more of them.
+    // Only about 1% of the histories violate the weakest level, so some seeds need extra runs.
     for (let case_ = 0; case_ < runs || (few() && case_ < 10 * runs); case_ += 1) {
       const history = guessed(randomFrom(seed + case_));
       const expected = right(history) ? 'ok' : 'violation';
@@ -90,7 +91,10 @@ describe('isolation levels against brute force', () => {
   });
 });
 
-/** A store that runs transactions one at a time, each somewhere between its call and its return. */
+/**
+ * The history of a store that runs transactions one at a time, each between its call and its
+ * return.
+ */
 function serial(random: Random, size: number, keys: number, deletes = false): Operation[] {
   const store = new Map<string, unknown>();
   return Array.from({ length: size }, (_, at) => {
@@ -105,14 +109,14 @@ function serial(random: Random, size: number, keys: number, deletes = false): Op
   });
 }
 
-describe('long histories of a store that is serializable in real time', () => {
-  it.each(oracles)('%s: ok, though no read tells the order of many writes', (level) => {
+describe('long histories of a strictly serializable store', () => {
+  it.each(oracles)('%s: pass, although the reads leave the order of many writes open', (level) => {
     const history = serial(randomFrom(7), 3000, 150);
 
     expect(checkTransactions(history, level).verdict).toBe('ok');
   });
 
-  it.each(oracles)('%s: ok, though no read of null tells which delete it saw', (level) => {
+  it.each(oracles)('%s: pass, although a read of null does not identify the delete that it saw', (level) => {
     const history = serial(randomFrom(7), 1000, 150, true);
 
     expect(checkTransactions(history, level).verdict).toBe('ok');
@@ -122,7 +126,7 @@ describe('long histories of a store that is serializable in real time', () => {
     ['put', 1000, ['w', 'k0', null], ['w', 'k0', 'last'], null],
     ['delete', 8, ['w', 'k0', 'last'], ['w', 'k0', null], 'last'],
   ] as [string, number, Part, Part, unknown][])(
-    'are no longer ok where a %s is lost among deletes',
+    'fail if a %s is lost among deletes',
     (_what, size, first, lost, seen) => {
       const parts: Part[] = [first, lost, ['r', 'k0', seen]];
       const after = parts.map((part, at) => txn(-1, [part], [20_000 + 2 * at, 20_001 + 2 * at]));
@@ -135,7 +139,7 @@ describe('long histories of a store that is serializable in real time', () => {
     },
   );
 
-  it('are no longer ok where one transaction is moved behind others that saw it', () => {
+  it('fail if a transaction is moved after others that read its write', () => {
     const history = serial(randomFrom(7), isLong ? 3000 : 1500, 150);
     const writer = history.findIndex(({ value }, at) => {
       const wrote = (value as Part[]).find(([kind]) => kind === 'w');
@@ -155,7 +159,10 @@ describe('long histories of a store that is serializable in real time', () => {
   });
 });
 
-/** A store that runs each on a snapshot, and refuses who writes over what is newer. */
+/**
+ * The history of a store that runs each transaction on a snapshot, and aborts it if it writes a key
+ * that has changed since that snapshot.
+ */
 function onSnapshots(random: Random, size: number, keys: number): Operation[] {
   const versions = new Map<string, { at: number; value: unknown }[]>();
   const latest = (key: string, before: number) =>
@@ -179,16 +186,16 @@ function onSnapshots(random: Random, size: number, keys: number): Operation[] {
   });
 }
 
-describe('histories as long as databases are tested with, with many blind writes', () => {
+describe('histories of realistic length with many blind writes', () => {
   const size = isLong ? 20_000 : 8_000;
 
-  it('one at a time, in real time: strictly serializable', () => {
+  it('serial execution in real-time order is strictly serializable', () => {
     const history = serial(randomFrom(3), size, 100);
 
     expect(checkTransactions(history, 'strict-serializable', long).verdict).toBe('ok');
   });
 
-  it('on snapshots: snapshot isolation, and not strictly serializable', () => {
+  it('execution on snapshots satisfies snapshot isolation but not strict serializability', () => {
     const history = onSnapshots(randomFrom(3), size, 100);
 
     expect(checkTransactions(history, 'snapshot-isolation', long).verdict).toBe('ok');
@@ -198,9 +205,9 @@ describe('histories as long as databases are tested with, with many blind writes
   const long = { limitMs: 600_000 };
 });
 
-describe('checkTransactions where the reads leave orders open', () => {
+describe('checkTransactions when the reads do not determine the version order', () => {
   it('finds that neither order of two blind writes is possible, and shows both cycles', () => {
-    // Whichever write of x came first, one of the readers saw them and y in a wrong order.
+    // Whichever write of x came first, one of the readers saw x and y in an impossible order.
     const history = [
       txn(1, [['w', 'x', 1]], [0, 1]),
       txn(2, [['w', 'x', 2]], [0, 1]),
@@ -245,7 +252,7 @@ describe('checkTransactions where the reads leave orders open', () => {
     expect(serialOrderExists(history)).toBe(false);
   });
 
-  it('names a cycle whose read-write dependencies are apart, which serial order forbids too', () => {
+  it('agrees with brute force on a cycle with non-adjacent read-write dependencies', () => {
     const history = [
       txn(
         1,

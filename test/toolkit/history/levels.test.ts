@@ -13,9 +13,9 @@ import { endedBefore, serialOrderExists, snapshotOrderExists } from './transacti
 import type { Part } from './transactionOracle.ts';
 
 /**
- * Transactions that use one key again and again: they read what anybody ever writes there, their
- * own later writes among it, and what failed or has no answer. Two processes take turns. In half
- * of the histories they also delete.
+ * A random history of two processes whose transactions access the same key repeatedly. A read may
+ * return any value written to its key, including the transaction's own later writes and those of
+ * failed or unanswered transactions. Half of the histories also have deletes.
  */
 function anything(random: Random): Operation[] {
   const written = new Map<string, unknown[]>();
@@ -40,14 +40,17 @@ function anything(random: Random): Operation[] {
     clocks[process] = end;
     return {
       ...{ process: status === 'info' ? `lost ${name}` : process, op: 'txn', key: null, value },
-      ...{ result: status === 'ok' ? seen(value, written, random) : null, status, invoke },
+      ...{ result: status === 'ok' ? pickReadResults(value, written, random) : null, status, invoke },
       return: status === 'info' ? null : end,
     };
   });
 }
 
-/** Mostly what it saw or wrote before, as other histories break every level. */
-function seen(parts: readonly Part[], written: Map<string, unknown[]>, random: Random): unknown[] {
+/**
+ * Picks the results of a transaction's reads. A read usually repeats what the transaction last read
+ * or wrote, because other histories violate every level.
+ */
+function pickReadResults(parts: readonly Part[], written: Map<string, unknown[]>, random: Random): unknown[] {
   const before = new Map<string, unknown>();
   return parts.flatMap(([kind, key, value]) => {
     if (kind === 'w') {
@@ -61,9 +64,9 @@ function seen(parts: readonly Part[], written: Map<string, unknown[]>, random: R
   });
 }
 
-const levels = consistencyNames.flatMap((name): IsolationLevel[] => {
-  if (/[[=]/.test(name)) return [];
-  const consistency = consistencyNamed(name);
+const levels = consistencyNames.flatMap((levelName): IsolationLevel[] => {
+  if (/[[=]/.test(levelName)) return [];
+  const consistency = consistencyNamed(levelName);
   return consistency.kind === 'transactions' ? [consistency.level] : [];
 });
 
@@ -81,7 +84,7 @@ describe('isolation levels against their definitions', () => {
   const runs = process.env['BISIM_LONG'] === '1' ? 40_000 : 500;
   const seed = Date.now() & 0x7fffffff;
 
-  it.each(levels)('%s: the same verdict, whatever one transaction does to one key', (level) => {
+  it.each(levels)('%s: gives the same verdict for any accesses of a transaction to one key', (level) => {
     const counts = { ok: 0, violation: 0 };
     for (let case_ = 0; case_ < runs; case_ += 1) {
       const history = anything(randomFrom(seed + case_));
@@ -93,7 +96,7 @@ describe('isolation levels against their definitions', () => {
     expect(Math.min(counts.ok, counts.violation)).toBeGreaterThan(runs / 10);
   });
 
-  it('agree with stores that do what the level says', () => {
+  it('the dependency-graph oracle agrees with the oracles that simulate a store', () => {
     for (let case_ = 0; case_ < 300; case_ += 1) {
       const history = anything(randomFrom(seed + case_)).filter(({ status }) => status === 'ok');
       const shown = `seed ${seed + case_} ${JSON.stringify(history)}`;
@@ -110,7 +113,7 @@ describe('checkTransactions', () => {
     return { process, op: 'txn', value, result, invoke, return: invoke + 5, status: 'ok' };
   };
 
-  it('lets a process see its own write no more, unless the level is of a strong session', () => {
+  it('lets a process miss its own write, except at strong session levels', () => {
     const history = [txn(1, 0, [['w', 'x', 1]], []), txn(1, 5, [['r', 'x', null]], [null])];
 
     expect(checkTransactions(history, 'serializable').verdict).toBe('ok');
@@ -119,9 +122,9 @@ describe('checkTransactions', () => {
     expect(found.reason).toContain('was followed in its process by');
   });
 
-  it('takes a delete without an answer for done where null was read, and else for never done', () => {
+  it('treats a delete of unknown outcome as applied if null was read, and otherwise as not applied', () => {
     const put = txn(1, 0, [['w', 'x', 1]], []);
-    // Its client gave up before either read began.
+    // The delete's client gave up before the reads at 20 and 30 started.
     const unanswered = { ...txn(2, 10, [['w', 'x', null]], []), status: 'info' as const };
     const read = (at: number, seen: unknown): Operation => txn(3, at, [['r', 'x', null]], [seen]);
     const verdict = (...reads: Operation[]): string =>
@@ -132,7 +135,7 @@ describe('checkTransactions', () => {
     expect(verdict(read(20, null), read(30, 1))).toBe('violation');
   });
 
-  it('lets snapshots skew their writes over keys that were deleted', () => {
+  it('allows write skew on deleted keys under snapshot isolation', () => {
     const deletes = txn(
       1,
       0,
@@ -160,7 +163,7 @@ describe('checkTransactions', () => {
     );
   });
 
-  it('calls no read of null wrong where null was written', () => {
+  it('accepts a read of null if null was written', () => {
     const history = [
       txn(1, 0, [['w', 'x', 1]], []),
       txn(1, 10, [['w', 'x', null]], []),
@@ -170,7 +173,7 @@ describe('checkTransactions', () => {
     expect(checkTransactions(history, 'strict-serializable').verdict).toBe('ok');
   });
 
-  it('takes a value that is written again after its transaction failed', () => {
+  it('accepts a value that is written again after its transaction failed', () => {
     const failed = { ...txn(1, 0, [['w', 'x', 1]], []), status: 'fail' as const };
     const again = txn(1, 10, [['w', 'x', 1]], []);
     const reader = txn(2, 20, [['r', 'x', null]], [1]);

@@ -8,7 +8,7 @@ import type { Part } from './transactionOracle.ts';
 
 type List = readonly string[];
 
-/** Without one of its elements, or with two of them changed round. */
+/** Removes one element of the list, or swaps two adjacent elements. */
 function damaged(list: List, random: Random): List {
   if (list.length === 0) return list;
   const at = random(list.length);
@@ -16,7 +16,10 @@ function damaged(list: List, random: Random): List {
   return random(2) === 0 ? rest : rest.toSpliced(at + 1, 0, list[at] as string);
 }
 
-/** Appends to lists, on views of a store that are now and then too old; some reads are wrong. */
+/**
+ * A random history of list appends and reads on snapshots that are sometimes stale. Some reads are
+ * corrupted.
+ */
 function lists(random: Random): Operation[] {
   const stores: Map<string, List>[] = [new Map()];
   return Array.from({ length: 2 + random(4) }, (_, name) => {
@@ -42,7 +45,10 @@ function lists(random: Random): Operation[] {
   });
 }
 
-/** Several appends of each to one list, and one read of it, which nothing else contradicts. */
+/**
+ * A history in which two transactions each append several elements to one list, and a single
+ * corrupted read observes it, so that no other read contradicts that read.
+ */
 function readOnce(random: Random): Operation[] {
   const txn = (process: number, value: Part[], result: List[]): Operation => {
     return { process, op: 'txn', value, result, status: 'ok', invoke: 0, return: 9 };
@@ -70,7 +76,7 @@ describe('transactions that append to lists', () => {
   const runs = process.env['BISIM_LONG'] === '1' ? 40_000 : 1000;
   const seed = Date.now() & 0x7fffffff;
 
-  it.each(oracles)('%s: the same verdict as brute force', (level, right) => {
+  it.each(oracles)('%s: gives the same verdict as brute force', (level, right) => {
     const counts = { ok: 0, violation: 0 };
     for (let case_ = 0; case_ < runs; case_ += 1) {
       const history = (case_ % 4 === 0 ? readOnce : lists)(randomFrom(seed + case_));
@@ -106,13 +112,13 @@ describe('transactions that append to lists', () => {
     ['G1b', [txn([add(1), add(2)]), txn(read, [[1]])]],
     ['internal', [txn([add(1), ...read], [[]])]],
     ['G0', [txn([add(1), add(3)]), txn([add(2)]), txn(read, [[1, 2, 3]])]],
-  ])('%s is named, and read committed forbids it', (anomaly, history) => {
+  ])('reports %s, which read committed forbids', (anomaly, history) => {
     const { anomalies } = checkTransactions(history, 'read-committed');
 
     expect(anomalies.map((each) => each.anomaly)).toContain(anomaly);
   });
 
-  it('takes null for the empty list, and for no element', () => {
+  it('reads null as the empty list, and rejects null as an element', () => {
     expect(checkTransactions([txn([add(1)]), txn(read, [null])]).verdict).toBe('ok');
     expect(() => checkTransactions([txn([['append', 'x', null]])])).toThrow('appends null to "x"');
     const failed = { ...txn([['append', 'x', null]]), status: 'fail' } as const;

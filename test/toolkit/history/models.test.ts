@@ -19,7 +19,7 @@ import { isLinearizableUnder } from './oracle.ts';
 
 type Call = [op: string, value: unknown, result: unknown, at?: [number, number | null]];
 
-/** One after the other, unless times are given. */
+/** Builds a history whose calls do not overlap, unless they specify their own times. */
 function calls(...all: Call[]): Operation[] {
   return all.map(([op, value, result, at], process) => {
     const [invoke, end] = at ?? [10 * process, 10 * process + 5];
@@ -37,7 +37,7 @@ describe('models', () => {
     expect(verdict(calls(['write', 1, null], ['read', null, 2]), register)).toBe('violation');
   });
 
-  it('searches the machine that a model brings in the place of its steps', () => {
+  it('searches the machine that a model compiles, instead of calling its step function', () => {
     const { registers, step, ...rest } = register;
     let compiled = 0;
     const own: Model = {
@@ -55,14 +55,14 @@ describe('models', () => {
     expect(verdict(calls(['write', 1, null], ['read', null, 2]), own)).toBe('violation');
   });
 
-  it('set: members come and go, and reads see them in any order', () => {
+  it('set: members are added and removed, and reads list them in any order', () => {
     const add = calls(['add', 1, null], ['add', 2, true], ['read', null, [2, 1]]);
     expect(verdict(add, set as Model)).toBe('ok');
     expect(verdict(calls(['add', 1, null], ['remove', 1, false]), set as Model)).toBe('violation');
     expect(verdict(calls(['contains', 1, true]), set as Model)).toBe('violation');
   });
 
-  it('queue: first in, first out, each once', () => {
+  it('queue: elements are dequeued in order, and only once', () => {
     const two: Call[] = [
       ['enqueue', 'a', null],
       ['enqueue', 'b', null],
@@ -73,7 +73,7 @@ describe('models', () => {
     expect(verdict(calls(...two, take('a'), take('a')), queue as Model)).toBe('violation');
   });
 
-  it('queue: a dequeue of unknown outcome may have taken one', () => {
+  it('queue: a dequeue of unknown outcome may have removed an element', () => {
     const lost: Call = ['dequeue', null, null, [12, null]];
     const history = calls(['enqueue', 'a', null], ['enqueue', 'b', null], lost);
     const later: Call = ['dequeue', null, 'b', [40, 45]];
@@ -89,7 +89,7 @@ describe('models', () => {
     expect(verdict(calls(...up, ['read', null, 4]), counter as Model)).toBe('violation');
   });
 
-  it('bank: numbers name accounts too', () => {
+  it('bank: accounts may be numbers', () => {
     const history = calls(
       ['deposit', { account: 1, amount: 5 }, null],
       ['transfer', { from: 1, to: 2, amount: 3 }, true],
@@ -98,7 +98,7 @@ describe('models', () => {
     expect(verdict(history, modelNamed('bank') as Model)).toBe('ok');
   });
 
-  it('bank: money moves, and none appears', () => {
+  it('bank: transfers conserve money', () => {
     const bank = bankModel({ a: 10 }) as Model;
     const pay = (amount: number, result: boolean): Call => [
       'transfer',
@@ -112,7 +112,7 @@ describe('models', () => {
     expect(verdict(calls(pay(6, true), ['read', null, { a: 4 }]), bank)).toBe('violation');
   });
 
-  it("takes a user's own model, split, hashed and compared as it says", () => {
+  it('supports a user-defined model with its own partition, hash and equality', () => {
     class Max {
       readonly top: number;
       constructor(top: number) {
@@ -136,13 +136,16 @@ describe('models', () => {
     expect(verdict(calls(['raise', 3, null], ['top', null, 2]), max as Model)).toBe('violation');
   });
 
-  it('are found by name', () => {
+  it('can be looked up by name', () => {
     expect(modelNames.map((name) => modelNamed(name)?.name)).toEqual(modelNames);
     expect(modelNamed('constructor')).toBeUndefined();
   });
 });
 
-/** Random concurrent calls whose results are guesses: right, wrong and impossible ones. */
+/**
+ * A history of random concurrent calls. Their results are random too, so they may be right, wrong
+ * or impossible.
+ */
 function guessed(random: Random, draw: (random: Random) => [string, unknown, unknown]) {
   return Array.from({ length: 1 + random(6) }, (_, process): Operation => {
     const [op, value, result] = draw(random);

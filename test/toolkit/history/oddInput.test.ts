@@ -1,4 +1,7 @@
-/** What reports say about comments, ignored fields, control characters and Knossos's transactions. */
+/**
+ * Tests what reports say about comments, ignored fields, control characters and Knossos's
+ * transactions.
+ */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -24,7 +27,7 @@ async function report(lines: readonly unknown[], options: LinearizeOptions = {})
 const put = { process: 1, op: 'put', key: 'k', value: 1, invoke: 1, return: 2, status: 'ok' };
 
 it.each(['// first try', '/* run 2 */', 'Starting'])(
-  'blames the line %s above JSON lines',
+  'reports an error on the line %s that precedes the JSON lines',
   async (line) => {
     await expect(report([line, put, put])).rejects.toThrow(/^h:1: /);
   },

@@ -1,6 +1,7 @@
 /**
- * The obviously right checker: tries every order of the operations on one whole store, with no
- * memory, no splitting by key and no cleverness. For histories of a few operations only.
+ * The reference linearizability checker. It tries every order of the operations on the whole store,
+ * without memoization, splitting by key or any other optimization, so it handles only a few
+ * operations.
  */
 import type { Model, Operation } from '../../../conformance/history.ts';
 
@@ -28,7 +29,9 @@ function canFinish(left: readonly Operation[], store: Store): boolean {
   });
 }
 
-/** The store after the operation; undefined where it cannot have returned what it returned. */
+/**
+ * The store after the operation, or undefined if the operation's result is impossible in `store`.
+ */
 function apply(o: Operation, store: Store): Store | undefined {
   const key = JSON.stringify(o.key);
   const now = store[key] ?? missing;
@@ -52,7 +55,7 @@ function apply(o: Operation, store: Store): Store | undefined {
   }
 }
 
-/** The same for any model: every order, stepped through the model as it stands. */
+/** The same brute force for any model: runs every order through the model's step function. */
 export function isLinearizableUnder<S>(model: Model<S>, history: readonly Operation[]): boolean {
   const finish = (left: readonly Operation[], state: S): boolean => {
     if (left.every((o) => o.status === 'info')) return true;

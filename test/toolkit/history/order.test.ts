@@ -3,7 +3,10 @@ import { checkLinearizable, checkTransactions, kv } from '../../../conformance/h
 import type { Operation } from '../../../conformance/history.ts';
 import { generate, randomFrom } from './generator.ts';
 
-/** Everything that was answered stands there once, nothing before what had ended when it began. */
+/**
+ * Asserts that `order` has every completed operation exactly once, and that no operation precedes
+ * one that returned before it was invoked.
+ */
 function expectInRealTime(order: readonly Operation[], history: readonly Operation[]): void {
   const answered = history.filter(({ status }) => status === 'ok');
   expect(order.filter(({ status }) => status === 'ok')).toHaveLength(answered.length);
@@ -15,8 +18,8 @@ function expectInRealTime(order: readonly Operation[], history: readonly Operati
   }
 }
 
-describe('the order found where a history is ok', () => {
-  it('runs through the model, in real time, whatever the keys', () => {
+describe('the order that is reported for a valid history', () => {
+  it('is legal in the model and respects real time across keys', () => {
     const seed = Date.now() & 0x7fffffff;
     const shape = { clients: 4, operations: 12, keys: 3, values: 3, info: 15, fail: 10, ties: 20 };
     let legal = 0;
@@ -37,7 +40,7 @@ describe('the order found where a history is ok', () => {
     expect(legal).toBeGreaterThan(100);
   });
 
-  it('is the order of commits, of transactions', () => {
+  it('is the commit order for transactions', () => {
     const txn = (at: number, value: unknown[], result: unknown[] = []): Operation => {
       const times = { invoke: at, return: at + 9, status: 'ok' as const };
       return { process: at, op: 'txn', value, result, ...times };

@@ -17,7 +17,7 @@ const blocks = (language: string): string[] =>
 
 describe('docs/bisim/history.md', () => {
   it.each(blocks('ts').map((text, at) => [at + 1, text]))(
-    'example %i prints what it says',
+    'example %i prints the output that its comments show',
     async (at, text) => {
       const expected = [...String(text).matchAll(/console\.log\(.*\); \/\/ (.*)$/gm)].map(
         ([, value]) => {
@@ -56,7 +56,7 @@ describe('docs/bisim/history.md', () => {
     expect(text).toContain('Allocate(7) requires id \\in free (Pool.tla:5)');
   });
 
-  it('shows what the command prints, and a command that repeats it', async () => {
+  it('shows what the command prints, and the command that reproduces it', async () => {
     writeFileSync(join(folder, 'run.jsonl'), blocks('jsonl')[0] ?? '');
     const request = {
       files: ['run.jsonl'],

@@ -1,4 +1,4 @@
-/** Linearizable histories in which one read is made to answer something else. */
+/** Generates linearizable histories in which the result of one read is then changed. */
 import type { Operation } from '../../../conformance/history.ts';
 import { generate } from './generator.ts';
 import type { Random } from './generator.ts';
@@ -12,11 +12,13 @@ const kinds = [
 
 export interface Planted {
   readonly history: readonly Operation[];
-  /** The one that is wrong, if anything is: its answer may be possible too. */
+  /**
+   * The changed read. Its new result may still be legal, so the history is not always a violation.
+   */
   readonly wrong: Operation;
 }
 
-/** Undefined where no read has anything else to answer. */
+/** Returns undefined if the generated history has no completed read. */
 export function planted(random: Random): Planted | undefined {
   const history = generate(
     {

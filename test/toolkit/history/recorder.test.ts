@@ -16,7 +16,7 @@ import type { RecordedCall } from '../../../conformance/history.ts';
 const folder = mkdtempSync(join(tmpdir(), 'bisim-recorder-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-/** A program that writes and reads its own key as fast as it can. */
+/** Spawns a process that writes and reads its own key as fast as it can. */
 function client(to: string, name: string, count: number) {
   const entry = fileURLToPath(new URL('../../../dist/conformance/history.js', import.meta.url));
   const program = `
@@ -37,7 +37,7 @@ function client(to: string, name: string, count: number) {
 }
 
 describe('createHistoryRecorder', () => {
-  it('leaves a whole history behind a process that is killed, and goes on in its file', async () => {
+  it('leaves a readable history when its process is killed, and can append to that file', async () => {
     const to = join(folder, 'killed.jsonl');
     const child = client(to, 'a', Infinity);
     await once(child.stdout, 'data');
@@ -57,7 +57,7 @@ describe('createHistoryRecorder', () => {
     expect(both.invoke.at(-1)).toBeGreaterThan(killed.invoke.at(-1) as number);
   });
 
-  it('takes lines of several processes into one file, on one clock', async () => {
+  it('lets several processes append to one file, with a common clock', async () => {
     const to = join(folder, 'shared.jsonl');
     const children = ['a', 'b'].map((name) => client(to, name, 600));
     await Promise.all(children.map((child) => once(child, 'close')));
@@ -70,7 +70,7 @@ describe('createHistoryRecorder', () => {
     expect(last - first).toBeLessThan(600e6);
   });
 
-  it('records retries of one operation, and where the server put it', async () => {
+  it('records the retries of an operation, and its log position', async () => {
     const to = join(folder, 'retried.jsonl');
     const recorder = createHistoryRecorder({ to });
     const call: RecordedCall = { process: 1, op: 'put', key: 'k', value: 'v', token: 't1' };
@@ -91,7 +91,7 @@ describe('createHistoryRecorder', () => {
     ['a rounded integer', [2 ** 53]],
     ['a map', new Map()],
     ['a function', () => 1],
-  ])('refuses %s, which reading would give back otherwise', (_what, value) => {
+  ])('rejects %s, which would not be read back unchanged', (_what, value) => {
     const lines: string[] = [];
     const recorder = createHistoryRecorder({ to: (line) => lines.push(line) });
     const call = { process: 1, op: 'put', key: 'k', value };
@@ -101,7 +101,7 @@ describe('createHistoryRecorder', () => {
     expect(lines).toHaveLength(1);
   });
 
-  it('writes nothing more after a line failed, nor with a clock that is none', () => {
+  it('stops after a failed write, and rejects a clock that returns a fraction', () => {
     let full = false;
     const recorder = createHistoryRecorder({
       to: () => {
@@ -117,7 +117,7 @@ describe('createHistoryRecorder', () => {
     expect(() => odd.invoke({ process: 1, op: 'get' })).toThrow('the clock returned 1.5');
   });
 
-  it('continues no file that ends later than its clock', () => {
+  it('does not append to a file whose last timestamp is ahead of its clock', () => {
     const to = join(folder, 'later.jsonl');
     const first = createHistoryRecorder({ to, clock: () => 1000 });
     first.invoke({ process: 1, op: 'get', key: 'k' });

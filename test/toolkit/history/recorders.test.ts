@@ -1,4 +1,4 @@
-/** Histories as recorders write them whose fields have other names, or another meaning. */
+/** Tests histories from third-party recorders, whose fields have other names or other meanings. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
@@ -15,10 +15,10 @@ async function check(name: string, content: string): Promise<FileResult> {
   return files[0] as FileResult;
 }
 
-/** A read tells its key alone when it is called. */
+/** The value of a read's invoke event, which has the key but not yet the result. */
 const asked = (value: unknown): unknown => (Array.isArray(value) ? [value[0], null] : null);
 
-describe('histories of recorders', () => {
+describe('histories from third-party recorders', () => {
   const end = (f: string, value: unknown, who: object = { process: 0 }): unknown[] => [
     { ...who, type: 'invoke', f, value: f === 'read' ? asked(value) : value },
     { ...who, type: 'ok', f, value },
@@ -28,32 +28,32 @@ describe('histories of recorders', () => {
 
   it.each<[string, unknown[], string]>([
     [
-      'a cas beside its key in one list',
+      'the key and the cas arguments in one list',
       [...end('write', ['a', 1]), ...end('cas', ['a', 1, 2]), ...end('read', ['a', 2])],
       'ok',
     ],
     [
-      'texts read of numbers that were written',
+      'numbers that are read back as strings',
       [...end('write', 83), ...end('write', 84), ...end('read', '84')],
       'ok',
     ],
     [
-      'texts read of other numbers',
+      'a stale number that is read back as a string',
       [...end('write', 83), ...end('write', 84), ...end('read', '83')],
       'violation',
     ],
     [
-      'what was read told at the call already',
+      'the result of a read already in its invoke event',
       [{ process: 0, type: 'invoke', f: 'read', value: 7 }, ...end('read', 7).slice(1)],
       'violation',
     ],
     [
-      'a result of its own for what was read',
+      'a separate result field for reads',
       [...end('write', 5), called('read'), { process: 0, type: 'ok', f: 'read', result: 5 }],
       'ok',
     ],
     [
-      'remarks between them, and ends that nobody knows',
+      'interleaved annotations and unknown outcomes',
       [
         { type: 'info', event: 'phase', phase: 'drive' },
         { process: 1, type: 'invoke', f: 'write', value: 1 },
@@ -75,7 +75,7 @@ describe('histories of recorders', () => {
       ],
       'ok',
     ],
-  ])('events of Jepsen with %s', async (_what, events, verdict) => {
+  ])('reads Jepsen events with %s', async (_what, events, verdict) => {
     await expect(check('events', JSON.stringify(events))).resolves.toMatchObject({ verdict });
   });
 
@@ -85,7 +85,7 @@ describe('histories of recorders', () => {
 
   it.each<[string, unknown, string]>([
     [
-      'how it ended stands where others have results',
+      'the result field holds the status',
       [
         { ...one, ...put, value: '1', result: 'ok' },
         { ...other, ...get, value: '1', result: 'ok' },
@@ -93,7 +93,7 @@ describe('histories of recorders', () => {
       'ok',
     ],
     [
-      'a read that saw the word ok, as results stand there',
+      'the result field holds results, and a read returned the string "ok"',
       [
         { ...one, ...put, value: 'ok', result: null },
         { ...other, ...get, value: null, result: 'ok' },
@@ -101,7 +101,7 @@ describe('histories of recorders', () => {
       'ok',
     ],
     [
-      'a list of arguments',
+      'the arguments are a list',
       [
         { ...one, ...put, args: ['1'], output: null },
         { ...other, ...get, args: [], output: '1' },
@@ -109,7 +109,7 @@ describe('histories of recorders', () => {
       'ok',
     ],
     [
-      'the key among the arguments',
+      'the key is one of the arguments',
       [
         { ...one, op: 'put', call: 0, return: 10, args: ['x', '1'], output: null },
         { ...other, op: 'get', call: 20, return: 30, args: ['y'], output: '1' },
@@ -117,7 +117,7 @@ describe('histories of recorders', () => {
       'violation',
     ],
     [
-      'an end called ret, and whether anything was found',
+      'the end time is called ret, and results have a found flag',
       [
         { ...one, op: 'put', key: 'x', value: 1, call: 0, ret: 5, ok: true, result: null },
         {
@@ -142,7 +142,7 @@ describe('histories of recorders', () => {
       'ok',
     ],
     [
-      'a cas tells what it expected beside its value',
+      'a cas has its expected value in a separate field',
       [
         { ...one, op: 'cas', key: 'x', value: 2, expect: null, call: 0, ret: 5, result: null },
         { ...other, op: 'get', key: 'x', call: 6, ret: 7, result: 2 },
@@ -151,7 +151,7 @@ describe('histories of recorders', () => {
       'ok',
     ],
     [
-      'writes answer ok, and reads what they saw',
+      'writes return "ok" and reads return values',
       [
         { ...one, ...put, arg: 1, result: 'ok' },
         { ...one, op: 'cas', key: 'x', call: 11, return: 12, arg: [7, 2], result: false },
@@ -161,7 +161,7 @@ describe('histories of recorders', () => {
       'ok',
     ],
     [
-      'other things are listed beside the operations',
+      'other lists appear beside the operations',
       {
         nodes: [{ id: 'n1', value: 0 }],
         operations: [
@@ -172,7 +172,7 @@ describe('histories of recorders', () => {
       'violation',
     ],
     [
-      'a call that never returned has no field for its end, and nobody is named',
+      'a pending call has no end time, and there are no processes',
       [
         { kind: 'write', value: 7, call: 0 },
         { kind: 'read', value: 7, call: 1, return: 2 },
@@ -181,7 +181,7 @@ describe('histories of recorders', () => {
       'violation',
     ],
     [
-      'the end is called complete',
+      'the end time is called complete',
       [
         { ...one, op: 'write', value: 1, invoke: 1, complete: 3, result: 'OK' },
         { ...other, op: 'read', invoke: 4, complete: 5, result: 1 },
@@ -189,7 +189,7 @@ describe('histories of recorders', () => {
       'ok',
     ],
     [
-      'a read found nothing, in words',
+      'a read of a missing key returns "NotFound"',
       [
         { ...other, ...get, call: 0, return: 1, result: 'NotFound' },
         { ...one, ...put, call: 2, value: 'a', result: null },
@@ -198,7 +198,7 @@ describe('histories of recorders', () => {
       'ok',
     ],
     [
-      'a queue was empty, in words',
+      'an empty queue returns "<empty>"',
       [
         { ...other, op: 'deq', call: 0, return: 1, output: '<empty>' },
         { ...one, op: 'enq', call: 2, return: 3, value: 'a', output: '' },
@@ -207,7 +207,7 @@ describe('histories of recorders', () => {
       'ok',
     ],
     [
-      'a read found nothing after a write, in words',
+      'a read returns "(nil)" after a write',
       [
         { ...one, ...put, value: 'a', result: null },
         { ...other, ...get, result: '(nil)' },
@@ -215,12 +215,12 @@ describe('histories of recorders', () => {
       'violation',
     ],
     [
-      'the first value beside the operations',
+      'the initial value appears beside the operations',
       { initial: 7, history: [{ ...one, ...get, value: 7 }] },
       'ok',
     ],
     [
-      'nobody is named',
+      'there are no processes',
       [
         { ...put, value: '1' },
         { ...get, value: '2' },
@@ -228,12 +228,12 @@ describe('histories of recorders', () => {
       'violation',
     ],
     [
-      'a line that tells of the file',
+      'the first line is metadata',
       [{ recorder: 3 }, { ...one, ...put, value: 1 }, { ...other, ...get, value: 1 }],
       'ok',
     ],
     [
-      'an end has its outcome as the type',
+      'the type of a return event is its status',
       [
         { type: 'invoke', process: 1, op: 'write', key: 'x', value: 1, time: 1 },
         { type: 'ok', process: 1, op: 'write', key: 'x', value: 1, time: 2 },
@@ -242,7 +242,7 @@ describe('histories of recorders', () => {
       ],
       'ok',
     ],
-  ])('where %s', async (_what, records, verdict) => {
+  ])('reads records in which %s', async (_what, records, verdict) => {
     const lines = Array.isArray(records) ? records : [records];
     const text = lines.map((record) => `${JSON.stringify(record)}\n`).join('');
     await expect(check('named', text)).resolves.toMatchObject({ verdict });
@@ -256,7 +256,7 @@ describe('histories of recorders', () => {
     ['queue', [enqueued, { ...other, method: 'deq', invoke: 2, response: 3 }], 'refused'],
     ['counter', [counted, { ...other, method: 'get', invoke: 2, response: 3, result: 1 }], 'ok'],
     ['counter', [counted, { ...counted, ...other }], 'violation'],
-  ])('a %s in short words, with the response as its end', async (model, records, verdict) => {
+  ])('reads a %s history with abbreviated operation names and "response" as the end time', async (model, records, verdict) => {
     const found = check('short', JSON.stringify(records));
     if (verdict !== 'refused') await expect(found).resolves.toMatchObject({ model, verdict });
     else
@@ -269,24 +269,24 @@ describe('histories of recorders', () => {
     ['the end time: name it "return"', { ...one, ...put, return: undefined, value: 1 }],
     ['the value written by put: name it "value"', { ...one, ...put, content: 1 }],
     ['the result of get: name it "result"', { ...one, ...get, content: 1 }],
-  ])('refuses a history where no field says %s', async (what, record) => {
+  ])('rejects a history in which no field contains %s', async (what, record) => {
     await expect(check('untold', JSON.stringify([record]))).rejects.toThrow(what);
   });
 
-  it('reads integers beyond 2^53, and nothing else', async () => {
+  it('reads a history whose only value is an integer beyond 2^53', async () => {
     const text = '[{"kind":"read","value":9007199254740993,"call":1,"return":2}]';
     const { reason } = await check('large', text);
     expect(reason).toContain('nothing ever wrote 9007199254740993');
   });
 
-  it('refuses events that never tell what was written', async () => {
+  it('rejects events that never contain the written value', async () => {
     const events = end('write', 5).map((event) => ({ ...(event as object), value: undefined }));
     await expect(check('bare', JSON.stringify(events))).rejects.toThrow(
       'no field contains the value written by write',
     );
   });
 
-  it('takes the first value from a line above, and passes over comments', async () => {
+  it('takes the initial value from a header line, and skips comments', async () => {
     const read = { ...one, ...get, result: 4 };
     const text = `# a run\n{"initial": 4}\n\n# its only read\n${JSON.stringify(read)}\n#`;
     await expect(check('commented', text)).resolves.toMatchObject({ verdict: 'ok' });
@@ -295,7 +295,7 @@ describe('histories of recorders', () => {
     });
   });
 
-  it('judges each of several histories in one file, or the one that is named', async () => {
+  it('checks each of several histories in one file, or only the selected one', async () => {
     const done = { process: 1, key: 'k', invoke: 0, return: 1, status: 'ok' };
     const write = { ...done, op: 'put', value: 1, result: null };
     const read = (result: unknown) => ({ ...done, op: 'get', invoke: 2, return: 3, result });
@@ -318,7 +318,7 @@ describe('histories of recorders', () => {
     }
   });
 
-  it('names the workload where logs with offsets are what was recorded', async () => {
+  it('names the Kafka workload in the error for a history of logs with offsets', async () => {
     const event = (f: string, value: unknown, type = 'ok') => ({ type, f, value, process: 0 });
     const calls = [event('send', [['send', 0, 1]], 'invoke'), event('send', [['send', 0, [0, 1]]])];
     const polls = [event('poll', [['poll']], 'invoke'), event('poll', [['poll', { 0: [[0, 1]] }]])];
@@ -331,7 +331,7 @@ describe('histories of recorders', () => {
       );
   });
 
-  it('a store of numbers counts, in the words of Redis', async () => {
+  it('checks a store of numbers that uses the command names of Redis', async () => {
     const events = (last: unknown): string =>
       JSON.stringify(
         [
@@ -344,9 +344,9 @@ describe('histories of recorders', () => {
     await expect(check('n', events(1003))).resolves.toMatchObject({ model, verdict: 'violation' });
   });
 
-  it('is held to no order of processes where none is named', async () => {
+  it('cannot check sequential consistency if no field contains the process', async () => {
     await check('nameless', `${JSON.stringify([{ ...put, value: 1 }])}\n`);
-    const asked = linearizeFiles([join(folder, 'nameless')], { consistency: 'sequential' });
-    await expect(asked).rejects.toThrow('no field contains the process: name it "process"');
+    const pending = linearizeFiles([join(folder, 'nameless')], { consistency: 'sequential' });
+    await expect(pending).rejects.toThrow('no field contains the process: name it "process"');
   });
 });

@@ -26,7 +26,7 @@ const writes = [
 ];
 
 describe('checkStaleness', () => {
-  it('measures from when the next version was certainly there', () => {
+  it('measures from the time at which the next version was certainly written', () => {
     const read = done(3, ['get', null, 'a'], [75, 80], eventual);
 
     const report = checkStaleness([...writes, read]);
@@ -37,7 +37,7 @@ describe('checkStaleness', () => {
     expect(checkStaleness([...writes, read], { staleness: 44 }).reason).toContain('stale by 45');
   });
 
-  it('counts a read beside the next write as fresh', () => {
+  it('counts a read that overlaps the next write as fresh', () => {
     const read = done(3, ['get', null, 'b'], [45, 60], eventual);
     expect(checkStaleness([...writes, read]).staleReads).toBe(0);
   });
@@ -53,7 +53,7 @@ describe('checkStaleness', () => {
     expect(strict.reason).toContain('breaks read-your-writes: after put "k" "b"');
   });
 
-  it('finds a session that goes back in time', () => {
+  it('finds a session whose reads go back in time', () => {
     const reads = [
       done(3, ['get', null, 'c'], [60, 61], eventual),
       done(3, ['get', null, 'b'], [70, 71], eventual),
@@ -62,7 +62,7 @@ describe('checkStaleness', () => {
     expect(found.map((b) => b.guarantee)).toEqual(['monotonic-reads']);
   });
 
-  it('orders concurrent writes by log position where there is one, and not otherwise', () => {
+  it('orders concurrent writes only if they have log positions', () => {
     const pair = (positions: [number, number] | undefined): Operation[] => [
       done(1, ['put', 'x', null], [0, 10], positions && { position: positions[0] }),
       done(2, ['put', 'y', null], [0, 12], positions && { position: positions[1] }),
@@ -73,7 +73,7 @@ describe('checkStaleness', () => {
     expect(checkStaleness(pair([6, 5])).staleReads).toBe(0);
   });
 
-  it('measures a register with write and read, and refuses what makes no versions', () => {
+  it('supports a register with write and read, and rejects operations that create no version', () => {
     const history = [
       { ...done(1, ['write', 'a', null], [0, 10]), key: null },
       { ...done(1, ['write', 'b', null], [20, 30]), key: null },
@@ -85,7 +85,7 @@ describe('checkStaleness', () => {
     expect(() => checkStaleness([...history, append])).toThrow('operation "append"');
   });
 
-  it('agrees with looking at every write, on random histories', () => {
+  it('agrees with brute force on random histories', () => {
     const seed = Date.now() & 0x7fffffff;
     for (let run = 0; run < 300; run += 1) {
       const random = randomFrom(seed + run);
@@ -106,7 +106,7 @@ describe('checkStaleness', () => {
   });
 });
 
-/** How stale a read is, by its definition; 0 where its version is unknown. */
+/** The staleness of a read, computed from the definition, or 0 if its version is unknown. */
 function slowStaleness(read: Operation, history: readonly Operation[]): number {
   if (read.op !== 'get') return 0;
   const writes = history.filter(({ op }) => op === 'put');
@@ -126,7 +126,7 @@ function slowStaleness(read: Operation, history: readonly Operation[]): number {
 }
 
 describe('timelineHtml', () => {
-  it('shows the violation, its reason, bands and the command, and escapes what it shows', () => {
+  it('shows the violation, its reason, bands and the command, and escapes HTML', () => {
     const history = [
       ...writes,
       done(3, ['get', null, '<b>'], [60, 61]),
@@ -148,7 +148,7 @@ describe('timelineHtml', () => {
     expect(html.length).toBeLessThan(200_000);
   });
 
-  it('shows the beginning of a history that is ok', () => {
+  it('shows the start of a valid history', () => {
     const history = Array.from({ length: 900 }, (_, i) =>
       done(i % 3, ['put', i, null], [10 + 2 * i, 11 + 2 * i]),
     );

@@ -1,7 +1,10 @@
-/** Session guarantees and staleness of one key by their definitions: every order, every source. */
+/**
+ * Brute-force checkers of session guarantees and staleness for one key. They try every order of the
+ * writes and every source of each read.
+ */
 import type { Operation, SessionGuarantee } from '../../../conformance/history.ts';
 
-/** A write, or null for the version before all. */
+/** A write, or null for the initial version. */
 type Version = Operation | null;
 
 const isWrite = ({ op }: Operation): boolean => op !== 'get';
@@ -27,7 +30,10 @@ function begunWrites(history: readonly Operation[], read: Operation): Version[] 
   return seen(read) === null ? [null, ...writes] : writes;
 }
 
-/** The operations of one process stand in `history` in their order, and do not overlap. */
+/**
+ * The versions that `read` may have seen. The operations of each process must appear in `history`
+ * in program order, without overlapping.
+ */
 function sourcesOf(history: readonly Operation[], read: Operation): Version[] {
   const own = history
     .slice(history.indexOf(read))
@@ -35,7 +41,7 @@ function sourcesOf(history: readonly Operation[], read: Operation): Version[] {
   return begunWrites(history, read).filter((each) => each === null || !own.includes(each));
 }
 
-/** How many versions each read may have seen. */
+/** For each read, the number of versions that it may have seen. */
 export function sourceCounts(history: readonly Operation[]): number[] {
   return history.filter(isRead).map((read) => sourcesOf(history, read).length);
 }
@@ -60,7 +66,10 @@ function choices(history: readonly Operation[]): Map<Operation, Version>[] {
 
 type Pair = [earlier: Version | undefined, later: Version | undefined];
 
-/** The versions that a guarantee orders; undefined where an operation has none of that kind. */
+/**
+ * The pairs of versions that a guarantee orders. An element is undefined if its operation does not
+ * read or write as the guarantee requires.
+ */
 function pairsOf(
   history: readonly Operation[],
   guarantee: SessionGuarantee,
@@ -68,7 +77,7 @@ function pairsOf(
 ): Pair[] {
   return history.flatMap((one, at) =>
     history.slice(at).flatMap((other): Pair[] => {
-      // A cas reads, then writes.
+      // A cas is paired with itself, because it reads and then writes.
       if (one.process !== other.process || (one === other && guarantee !== 'writes-follow-reads'))
         return [];
       const wrote = isWrite(one) && one.status === 'ok' ? one : undefined;
@@ -102,11 +111,11 @@ export function guaranteesHold(
 export function worstStaleness(history: readonly Operation[]): number {
   const answered = history.filter((each) => isWrite(each) && each.status === 'ok');
   const ofRead = (read: Operation): number[] => {
-    const each = begunWrites(history, read).map((version) => {
+    const candidates = begunWrites(history, read).map((version) => {
       const newer = answered.filter((write) => isOlder(version, write));
       return Math.max(0, ...newer.map((write) => read.invoke - (write.return as number)));
     });
-    return each.length === 0 ? [] : [Math.min(...each)];
+    return candidates.length === 0 ? [] : [Math.min(...candidates)];
   };
   return Math.max(0, ...history.filter(({ op }) => op === 'get').flatMap(ofRead));
 }

@@ -14,23 +14,23 @@ async function check(text: string, consistency = 'linearizable'): Promise<FileRe
   return files[0] as FileResult;
 }
 
-describe('transactions by session, of which nobody noted times', () => {
+describe('transactions listed by session, without timestamps', () => {
   const skew = 'r(1,0,0,1)\nw(2,1,0,1)\nr(2,0,1,2)\nw(1,1,1,2)\n';
 
-  it('are held to levels that ask for none', async () => {
+  it('can be checked only at levels that need no timestamps', async () => {
     expect((await check(skew)).verdict).toBe('violation');
     expect((await check(skew, 'snapshot-isolation')).verdict).toBe('ok');
     await expect(check(skew, 'strict-serializable')).rejects.toThrow('has no timestamps');
   });
 
-  it('keep what was aborted apart, and what only fills the store', async () => {
+  it('distinguish aborted transactions and the writes that initialize the store', async () => {
     const aborted = await check('w(1,5,0,-1)\nw(2,5,0,-1)\nr(1,5,1,3)\n');
     expect(aborted.reason).toContain('G1a');
     const filled = 'w(1,0,0,0)\nw(2,0,0,0)\nw(1,3,1,1)\nw(2,3,1,1)\nr(2,3,2,2)\nr(1,0,2,2)\n';
     expect((await check(filled)).verdict).toBe('violation');
   });
 
-  it('name the line that is no access', async () => {
+  it('are rejected at a line that is neither a read nor a write', async () => {
     await expect(check(`${skew}r(1,1,1`)).rejects.toThrow(':5: expected a read or a write');
   });
 });

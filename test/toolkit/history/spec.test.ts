@@ -1,4 +1,7 @@
-/** `linearize --spec`. BISIM_LONG=1 compares 10,000 histories per property; BISIM_SEED sets the seed. */
+/**
+ * Tests `linearize --spec`. BISIM_LONG=1 compares 10,000 histories per property; BISIM_SEED sets
+ * the seed.
+ */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -132,7 +135,7 @@ describe.each(['linearizable', 'sequential'] as const)('%s histories', (level) =
     await expectAgreement(make, (history) => verdictOf(level, history, kv) === 'ok');
   });
 
-  it('get the verdicts of a brute force under nondeterminism and silent actions', async () => {
+  it('get the same verdicts as brute force under nondeterminism and silent actions', async () => {
     const random = randomFrom(seed);
     const make = (): Operation[] => {
       const clocks = [0, 0, 0];
@@ -163,7 +166,7 @@ const dequeue = (result: unknown): Partial<Operation> => ({ op: 'dequeue', resul
 const queue = { action: ['dequeue=Take -> last', 'dequeue=IsEmpty -> null'] };
 
 describe('a report', () => {
-  it('names the mapping, the state, the false guard and the command that repeats it', async () => {
+  it('names the mapping, the state, the false guard and the command that reproduces it', async () => {
     const files = [
       write([
         { op: 'write', key: 1, value: 5 },
@@ -297,7 +300,7 @@ describe('there is no verdict', () => {
   });
 });
 
-it('either parses a damaged rule so that it round-trips, or rejects it as a usage error', () => {
+it('either parses a corrupted rule so that it round-trips, or rejects it as a usage error', () => {
   const random = randomFrom(seed);
   const valid = 'op=A(key, value[0].x, _, -12, "s", null); B(set(result)); C -> v[process]';
   expect(ruleText(parseRule(valid))).toBe(valid);

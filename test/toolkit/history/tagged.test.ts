@@ -9,10 +9,13 @@ afterAll(() => rmSync(folder, { recursive: true }));
 
 type Pair = [call: unknown, answer: unknown];
 
-/** One after the other: a put of 1, an answer that nobody got, and a get of what is given. */
+/**
+ * Each layout encodes a put of 1 and then a get that returns `seen`. Some also have a failed get in
+ * between.
+ */
 const layouts: [string, (seen: unknown) => Pair[]][] = [
   [
-    'enums of Rust',
+    'Rust enums',
     (seen) => [
       [{ Put: { key: 'a', value: 1 } }, 'Done'],
       [{ Get: { key: 'a' } }, { Error: 'timeout' }],
@@ -20,7 +23,7 @@ const layouts: [string, (seen: unknown) => Pair[]][] = [
     ],
   ],
   [
-    'requests that name their type',
+    'requests with a type field',
     (seen) => [
       [
         { type: 'put', key: 'a', value: 1 },
@@ -34,7 +37,7 @@ const layouts: [string, (seen: unknown) => Pair[]][] = [
     ],
   ],
   [
-    'answers that leave out what is missing',
+    'responses that omit a missing value',
     (seen) => [
       [{ op: 'put', key: 'a', value: 1 }, {}],
       [{ op: 'get', key: 'a' }, seen === null ? {} : { value: seen }],
@@ -49,7 +52,7 @@ async function verdict(records: readonly object[]): Promise<string> {
   return files[0]?.verdict as string;
 }
 
-describe('calls and answers that are objects of their own', () => {
+describe('requests and responses that are nested objects', () => {
   it.each(layouts)('%s', async (_what, pairs) => {
     const records = (seen: unknown): object[] =>
       pairs(seen).map(([request, response], at) => {
@@ -60,7 +63,7 @@ describe('calls and answers that are objects of their own', () => {
     expect(await verdict(records(null))).toBe('violation');
   });
 
-  it('the end beside the answer', async () => {
+  it('an end time that is paired with the response', async () => {
     const put = { client: 1, op: { Put: { key: 'a', value: 1 } }, call: 0, ret: [1, 'Ok'] };
     const get = { client: 2, op: { Get: { key: 'a' } }, call: 2, ret: [3, { Value: 2 }] };
     expect(await verdict([put, { ...get, ret: [3, { Value: 1 }] }])).toBe('ok');

@@ -92,7 +92,7 @@ describe('timeline data', () => {
   });
 
   it.each([false, true])(
-    'keeps overlaps, and points inside their bars (to scale: %s)',
+    'preserves overlaps, and keeps linearization points inside their bars (to scale: %s)',
     (isToScale) => {
       for (const history of histories) {
         const data = dataOf(history);
@@ -136,7 +136,7 @@ describe('timeline data', () => {
 });
 
 describe('timeline page', () => {
-  it('uses the words of a custom model that reads the process', () => {
+  it('uses the descriptions of a custom model that reads the process', () => {
     const model: Model = {
       name: 'lock',
       operations: ['lock'],

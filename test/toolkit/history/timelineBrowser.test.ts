@@ -123,7 +123,7 @@ describe.skipIf(executablePath === undefined)(
       expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(width);
     });
 
-    it('keeps text as text, in independent timelines of a report', async () => {
+    it('escapes untrusted text, and keeps the timelines of a report independent', async () => {
       const text = '</script></main><img src=x><!--"&lt;';
       const odd = [{ ...stale[4]!, process: text, key: text, result: text }];
       const histories = [pageOf(odd, text), pageOf(stale)].map((timeline) => {

@@ -1,6 +1,6 @@
 /**
- * Isolation levels by their definitions, for a handful of transactions: every order is tried, on
- * a store that does what the level says. Obviously right, and slow.
+ * Brute-force checkers of isolation levels, for a handful of transactions. They try every order on
+ * a simulated store that implements the level. They are slow, but simple enough to trust.
  */
 import type { Operation } from '../../../conformance/history.ts';
 
@@ -10,7 +10,10 @@ type Store = ReadonlyMap<string, unknown>;
 
 const partsOf = (o: Operation): Part[] => o.value as Part[];
 
-/** The store after the transaction has run alone on `store`; undefined where a read is wrong. */
+/**
+ * The store after the transaction runs alone on `store`, or undefined if one of its reads does not
+ * match.
+ */
 function runOn(store: Store, o: Operation): Map<string, unknown> | undefined {
   const after = new Map(store);
   let read = 0;
@@ -29,13 +32,16 @@ function runOn(store: Store, o: Operation): Map<string, unknown> | undefined {
 const changed = (before: unknown, kind: Part[0], value: unknown): unknown =>
   kind === 'w' ? value : [...((before ?? []) as unknown[]), value];
 
-/** Lists by their elements; none is the same as an empty one. */
+/** Compares lists by their elements. Null equals the empty list. */
 const isSame = (one: unknown, other: unknown): boolean =>
   Array.isArray(one) || Array.isArray(other)
     ? ((one ?? []) as unknown[]).join() === ((other ?? []) as unknown[]).join()
     : one === other;
 
-/** Some order explains all reads; `before` says which must come first. */
+/**
+ * Whether some serial order explains all reads. `before` says which transactions must precede
+ * which.
+ */
 export function serialOrderExists(
   history: readonly Operation[],
   before: (one: Operation, other: Operation) => boolean = () => false,
@@ -62,13 +68,14 @@ export const endedBeforeOnAKey = (one: Operation, other: Operation): boolean =>
 interface Running {
   readonly o: Operation;
   readonly snapshot: Store;
-  /** Keys that others have committed since it began. */
+  /** The keys that other transactions have committed since this one started. */
   readonly touched: ReadonlySet<string>;
 }
 
 /**
- * Transactions begin on a snapshot of what is committed and commit at once, unless another has
- * committed a write of one of their keys since.
+ * Whether some schedule under snapshot isolation explains all reads. A transaction starts on a
+ * snapshot of the committed state and commits atomically, unless another has since committed a
+ * write to a key that it writes.
  */
 export function snapshotOrderExists(history: readonly Operation[]): boolean {
   const run = (waiting: readonly Operation[], running: readonly Running[], now: Store): boolean => {

@@ -6,7 +6,10 @@ import type { Random } from './generator.ts';
 
 type Part = [kind: 'r' | 'w', key: string, value: unknown];
 
-/** Reads carry what they saw; `at` are the call and the return. */
+/**
+ * Builds a transaction. The value of a read part is its result, and `at` holds the invoke and
+ * return times.
+ */
 function txn(parts: Part[], at: [number, number] = [0, 100], status: Status = 'ok'): Operation {
   return {
     ...{ process: `p${at[0]}-${JSON.stringify(parts)}`, op: 'txn', key: null, status },
@@ -20,7 +23,7 @@ const anomalies = (level: IsolationLevel, ...history: Operation[]): string[] =>
   checkTransactions(history, level).anomalies.map(({ anomaly }) => anomaly);
 
 describe('checkTransactions', () => {
-  it('names a read of what failed, of what is unfinished, of what nobody wrote', () => {
+  it('reports aborted reads, intermediate reads and reads of values that were never written', () => {
     const failed = txn([['w', 'x', 1]], [0, 9], 'fail');
     const twice = txn([
       ['w', 'x', 1],
@@ -32,7 +35,7 @@ describe('checkTransactions', () => {
     expect(anomalies('read-committed', reader)).toEqual(['phantom']);
   });
 
-  it('names circular information flow', () => {
+  it('reports circular information flow', () => {
     const one = txn([
       ['w', 'x', 1],
       ['r', 'y', 2],
@@ -44,7 +47,7 @@ describe('checkTransactions', () => {
     expect(anomalies('read-committed', one, two)).toEqual(['G1c']);
   });
 
-  it('names a lost update, which read committed allows', () => {
+  it('reports a lost update, which read committed allows', () => {
     const add = (value: number): Operation =>
       txn([
         ['r', 'x', null],
@@ -54,7 +57,7 @@ describe('checkTransactions', () => {
     expect(anomalies('snapshot-isolation', add(1), add(2))).toContain('lost-update');
   });
 
-  it('names read skew, and write skew, which snapshot isolation allows', () => {
+  it('reports read skew, and also write skew, which snapshot isolation allows', () => {
     const both = txn([
       ['w', 'x', 1],
       ['w', 'y', 1],
@@ -64,19 +67,19 @@ describe('checkTransactions', () => {
       ['r', 'y', null],
     ]);
     expect(anomalies('snapshot-isolation', both, skewed)).toEqual(['G-single']);
-    const left = txn([
+    const first = txn([
       ['r', 'y', null],
       ['w', 'x', 1],
     ]);
-    const right = txn([
+    const second = txn([
       ['r', 'x', null],
       ['w', 'y', 1],
     ]);
-    expect(anomalies('snapshot-isolation', left, right)).toEqual([]);
-    expect(anomalies('serializable', left, right)).toEqual(['G2-item']);
+    expect(anomalies('snapshot-isolation', first, second)).toEqual([]);
+    expect(anomalies('serializable', first, second)).toEqual(['G2-item']);
   });
 
-  it('sees real time where the level does: everywhere, or per item only', () => {
+  it('enforces real-time order as the level requires: globally, or only per item', () => {
     const write = txn([['w', 'x', 1]], [0, 10]);
     const stale = txn([['r', 'x', null]], [20, 30]);
     expect(anomalies('serializable', write, stale)).toEqual([]);
@@ -109,13 +112,16 @@ describe('checkTransactions', () => {
     expect(operationsInvolved).toHaveLength(2);
   });
 
-  it('refuses a value written twice to a key', () => {
+  it('rejects a value that is written twice to a key', () => {
     const write = txn([['w', 'x', 1]]);
     expect(() => checkTransactions([write, write])).toThrow('values must be unique');
   });
 });
 
-/** Transactions that really ran one after the other, or with a snapshot taken too early. */
+/**
+ * A random history of transactions that ran serially. With `skew`, some of them read from a stale
+ * snapshot.
+ */
 function ran(random: Random, skew: boolean): Operation[] {
   const store = new Map<string, unknown>();
   let old = new Map(store);
@@ -134,7 +140,7 @@ function ran(random: Random, skew: boolean): Operation[] {
   });
 }
 
-/** Some order explains all reads (and respects real time, where asked). */
+/** Whether some serial order explains all reads and, if `strict`, respects real time. */
 function explained(history: Operation[], strict: boolean): boolean {
   const run = (left: Operation[], store: Map<string, unknown>): boolean =>
     left.length === 0 ||
@@ -162,22 +168,22 @@ describe('against brute force', () => {
   it.each([
     ['serializable', false],
     ['strict-serializable', true],
-  ] as const)('%s: says neither violation nor ok wrongly', (level, strict) => {
+  ] as const)('%s: never gives a wrong verdict', (level, strict) => {
     const seed = Date.now() & 0x7fffffff;
     const counts = { ok: 0, violation: 0, unknown: 0 };
-    let wrong = 0;
+    let violations = 0;
     for (let case_ = 0; case_ < 5000; case_ += 1) {
       const random = randomFrom(seed + case_);
       const history = ran(random, random(2) === 0);
       const right = explained(history, strict);
       const { verdict } = checkTransactions(history, level);
       counts[verdict] += 1;
-      if (!right) wrong += 1;
+      if (!right) violations += 1;
       const never = right ? 'violation' : 'ok';
       expect(verdict, `seed ${seed + case_} ${JSON.stringify(history)}`).not.toBe(never);
     }
-    console.log(`transactions, ${level}: seed ${seed}, ${wrong} wrong, verdicts`, counts);
-    expect(counts.violation).toBeGreaterThan(wrong / 3);
+    console.log(`transactions, ${level}: seed ${seed}, ${violations} violations, verdicts`, counts);
+    expect(counts.violation).toBeGreaterThan(violations / 3);
     expect(counts.unknown).toBeLessThan(500);
   });
 });

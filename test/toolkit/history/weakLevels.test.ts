@@ -1,4 +1,7 @@
-/** Violations of consistency levels that are easy to miss, and long histories that must still pass. */
+/**
+ * Tests violations of consistency levels that are easy to miss, and long histories that must still
+ * pass.
+ */
 import { describe, expect, it } from 'vitest';
 import {
   checkLinearizable,

@@ -24,10 +24,10 @@ const rows = (...all: Row[]): Operation[] =>
 const reasonOf = (history: readonly Operation[], model: Model = kv): string | undefined =>
   checkLinearizable(history, model).reason;
 
-describe('the sentence of a violation', () => {
+describe('the reason given for a violation', () => {
   it.each<[string, Row[], string]>([
     [
-      'names the write of a value that was read before it was written',
+      'names the write of a value that was read too early',
       [
         ['put', 'a', null, 1, 2],
         ['get', null, 'b', 3, 4],
@@ -36,7 +36,7 @@ describe('the sentence of a violation', () => {
       'get "k" = "b" by 2 [3,4] is impossible: "b" was written only later, by put "k" "b" by 3 [5,6]',
     ],
     [
-      'says that nobody wrote it only where nobody did',
+      'says that a value was never written only if that is true',
       [
         ['put', 'a', null, 1, 2],
         ['get', null, 'b', 3, 4],
@@ -54,7 +54,7 @@ describe('the sentence of a violation', () => {
       'get "k" = "x,z," by 4 [7,8] does not see append "k" "y," by 2 [3,4], which had completed',
     ],
     [
-      'names two values that both have to be there',
+      'names two values that must be current at the same time',
       [
         ['put', 'a', null, 1, 10],
         ['put', 'b', null, 2, 11],
@@ -67,7 +67,7 @@ describe('the sentence of a violation', () => {
         '"b" by 4 [14,15]): each was written once, and these intervals overlap',
     ],
     [
-      'names what took place while another value had to be there',
+      'names a read that happened while another value had to be current',
       [
         ['put', 'a', null, 1, 2],
         ['put', 'b', null, 3, null],
@@ -78,7 +78,7 @@ describe('the sentence of a violation', () => {
         '[7,8]), but get "k" = "b" by 3 [5,6] took place meanwhile; neither value was written twice',
     ],
     [
-      'names the two that are possible without each other, where only the search can tell',
+      'names two conflicting operations that only the search can find',
       [
         ['put', 0, null, 1, 2],
         ['cas', [0, 1], true, 3, 9],
@@ -91,7 +91,7 @@ describe('the sentence of a violation', () => {
     expect(reasonOf(rows(...history))).toBe(sentence);
   });
 
-  it('shows the pieces that a read did see beside the one it misses', () => {
+  it('shows the appends that a read saw, together with the one that it missed', () => {
     const pieces = Array.from({ length: 40 }, (_, i): Row => [
       'append',
       `${i},`,
@@ -100,34 +100,34 @@ describe('the sentence of a violation', () => {
       2 * i + 1,
     ]);
     const seen = pieces.flatMap(([, piece], i) => (i === 30 ? [] : [piece])).join('');
-    const found = checkLinearizable(rows(...pieces, ['get', null, seen, 90, 91]), kv);
+    const result = checkLinearizable(rows(...pieces, ['get', null, seen, 90, 91]), kv);
 
-    expect(found.reason).toContain('does not see append "k" "30," by 31 [60,61]');
-    expect(found.operationsInvolved).toHaveLength(14);
-    expect(isLinearizable(found.operationsInvolved ?? [])).toBe(false);
-    expect(found.longestPrefix?.placed).toBe(40);
+    expect(result.reason).toContain('does not see append "k" "30," by 31 [60,61]');
+    expect(result.operationsInvolved).toHaveLength(14);
+    expect(isLinearizable(result.operationsInvolved ?? [])).toBe(false);
+    expect(result.longestPrefix?.placed).toBe(40);
   });
 
-  // An account may have the name of a property that every object has.
-  it('shows what came before a read that only a whole bank explains', () => {
+  // An account may have the name of an Object.prototype property, such as "constructor".
+  it('shows the operations before a bank read that depends on all of them', () => {
     const history = rows(
       ['deposit', { account: 'a', amount: 10 }, null, 1, 2],
       ['transfer', { from: 'a', to: 'constructor', amount: 4 }, true, 3, 4],
       ['read', null, { a: 10, constructor: 4 }, 5, 6],
     );
-    const found = checkLinearizable(history, bank);
+    const result = checkLinearizable(history, bank);
 
-    expect(found.operationsInvolved).toHaveLength(3);
-    expect(found.reason).toContain('impossible while the state is {a: 6, constructor: 4}');
+    expect(result.operationsInvolved).toHaveLength(3);
+    expect(result.reason).toContain('impossible while the state is {a: 6, constructor: 4}');
   });
 
-  it("speaks in the words of the user's model, and in its own where those fail", () => {
+  it('uses the descriptions of a user-defined model, and falls back to its own if they throw', () => {
     const history = rows(['enqueue', 'a', null, 1, 2], ['dequeue', null, null, 3, 4]);
     const own = (describe: Model['describe']) =>
       checkLinearizable(history, { ...(queue as Model), ...(describe && { describe }) });
     const spoken = own(({ op }) => `${op}!`);
     const broken = own(() => {
-      throw new Error('no words');
+      throw new Error('no description');
     });
 
     expect(spoken.reason).toContain(
@@ -138,7 +138,7 @@ describe('the sentence of a violation', () => {
     expect(broken.reason).toContain('dequeue "k" = null by 2 [3,4] is impossible');
   });
 
-  it('says that nobody wrote it of the right one of two that end alike', () => {
+  it('blames the read of an unwritten value, not another read with the same suffix', () => {
     const history = rows(
       ['get', null, 'nowhere', 0, 9],
       ['append', 'f', null, 1, 2],
@@ -150,7 +150,7 @@ describe('the sentence of a violation', () => {
     );
   });
 
-  it('does not say that nobody wrote what an append would have made of nothing', () => {
+  it('does not call a value unwritten if an append to an empty key would produce it', () => {
     const { reason, operationsInvolved } = checkLinearizable(
       rows(['append', 'a', null, 1, 2], ['append', 'b', null, 3, 4], ['get', null, 'b', 5, 6]),
       kv,
@@ -159,7 +159,7 @@ describe('the sentence of a violation', () => {
     expect(operationsInvolved).toHaveLength(3);
   });
 
-  it('shows the end of the longest beginning of all the operations of the key', () => {
+  it('shows the end of the longest legal prefix of all operations on the key', () => {
     const puts = Array.from({ length: 150 }, (_, i): Row => ['put', i, null, 10 * i, 10 * i + 1]);
     const { longestPrefix } = checkLinearizable(rows(...puts, ['get', null, 7, 2000, 2001]), kv);
     expect(longestPrefix).toMatchObject({ placed: 150, state: '149' });
@@ -167,10 +167,13 @@ describe('the sentence of a violation', () => {
   });
 });
 
-describe('the minimal operations', () => {
+describe('the minimal set of operations', () => {
   const fresh = Date.now() & 0x7fffffff;
 
-  /** A read is dropped; a write may happen at any time after its call, or never. */
+  /**
+   * Weakens every operation that is not in `kept`: a read is dropped, and a write may take effect
+   * at any time after its call, or never.
+   */
   function relaxed(all: readonly Operation[], kept: readonly string[]): Operation[] {
     return all.flatMap((o): Operation[] => {
       if (o.status === 'fail' || kept.includes(operationText(o))) return [o];
@@ -179,7 +182,7 @@ describe('the minimal operations', () => {
     });
   }
 
-  it('contradict each other whatever the others did', () => {
+  it('is contradictory regardless of what the other operations did', () => {
     let found = 0;
     const { difference } = fuzz(1000, fresh, (history) => {
       const result = checkLinearizable(history, kv);
@@ -195,7 +198,7 @@ describe('the minimal operations', () => {
     expect(found).toBeGreaterThan(50);
   });
 
-  it('are few, and the one read that was made to lie is named, wherever it stands', () => {
+  it('is small, and the reason names the corrupted read wherever it is', () => {
     const sizes: number[] = [];
     for (let case_ = 0; case_ < 200; case_ += 1) {
       const made = planted(randomFrom(fresh + case_));
@@ -207,14 +210,15 @@ describe('the minimal operations', () => {
       expect(sizes.at(-1), shown).toBeLessThanOrEqual(40);
     }
     expect(sizes.length).toBeGreaterThan(50);
-    // Of 5,000 such histories two need more than 16, one of them 21.
+    // In a sample of 5,000 such histories, two needed more than 16 operations, and one of them
+    // needed 21.
     const [, , third] = sizes.sort((a, b) => b - a);
     expect(third, `seed ${fresh}`).toBeLessThanOrEqual(16);
   });
 });
 
-describe('a reason is about the whole history', () => {
-  it('blames no cas whose source is only left out', () => {
+describe('a reason takes the whole history into account', () => {
+  it('does not blame a cas merely because the write that it read was left out', () => {
     const chain = Array.from({ length: 40 }, (_, i): Row => [
       ...(['cas', [i, i + 1], true, 2 * i + 2, 2 * i + 3] as const),
     ]);
@@ -223,7 +227,7 @@ describe('a reason is about the whole history', () => {
     expect(reasonOf(history)).toMatch(/^get "k" = 0 by 42 \[90,91\] is stale/);
   });
 
-  it('blames the reader of a counter or a queue, not those who changed it', () => {
+  it('blames the reader of a counter or a queue, not the writers', () => {
     const adds = Array.from({ length: 50 }, (_, i): Row => ['add', 1, null, 2 * i, 2 * i + 1]);
     expect(reasonOf(rows(...adds, ['read', null, 49, 200, 201]), counter as Model)).toBe(
       'read "k" = 49 by 51 [200,201] is impossible while the state is 50, after the 50 operations ' +
@@ -246,7 +250,7 @@ describe('a reason is about the whole history', () => {
     );
   });
 
-  it('tells who saw what a failed operation did, as timeouts are often recorded', () => {
+  it('points out a read that saw a failed operation, because timeouts are often recorded as failures', () => {
     const failed = (op: string, value: unknown, result: unknown = null): Operation => {
       return { ...(rows([op, value, result, 1, 2])[0] as Operation), process: 9, status: 'fail' };
     };
@@ -264,7 +268,7 @@ describe('a reason is about the whole history', () => {
     expect(reasonOf([failed('cas', ['a', 'c'], false), ...put, ...get('c')])).toContain(
       'by 9 [1,2]',
     );
-    // Null is there from the beginning too: the append is what makes it wrong.
+    // Null is also the initial value, so only the append makes the read illegal.
     const append = rows(['append', 'b', null, 3, 4]);
     const involved = checkLinearizable([...append, failed('delete', null), ...get(null)], kv);
     expect(involved.reason).toContain('saw the effect of delete "k" by 9 [1,2]');
