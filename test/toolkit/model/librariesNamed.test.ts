@@ -14,25 +14,25 @@ export default defineConfig({
 `;
 
 describe('a config', () => {
-  it('is plain data where it has literals alone', () => {
+  it('is plain data if it contains only literals', () => {
     expect(isPlainData(plain)).toBe(true);
   });
 
   it.each([
-    ['another function', plain.replace("'bisim';", "'./mine'; // from 'bisim'")],
-    ['the environment', plain.replace('true', "process.env.CI === ''")],
-    ['a name', plain.replace('4', 'cores')],
-    ['a text made of others', plain.replace("'specs'", '`${base}/specs`')],
+    ['a defineConfig from another module', plain.replace("'bisim';", "'./mine'; // from 'bisim'")],
+    ['an environment variable', plain.replace('true', "process.env.CI === ''")],
+    ['an identifier', plain.replace('4', 'cores')],
+    ['a template literal', plain.replace("'specs'", '`${base}/specs`')],
     ['a second import', `import './before';\n${plain}`],
     ['a call', plain.replace('[{ specs', '[...rooms(), { specs')],
     ['a computed key', plain.replace('parallel:', '[name]:')],
-    ['something after it', `${plain}console.log(1);\n`],
-  ])('is none with %s', (_what, text) => {
+    ['a trailing statement', `${plain}console.log(1);\n`],
+  ])('is not plain data with %s', (_what, text) => {
     expect(isPlainData(text)).toBe(false);
   });
 });
 
-describe('libraries', () => {
+describe('the libraries of a config', () => {
   let folder = '';
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), 'bisim-libraries-'));
@@ -45,7 +45,7 @@ describe('libraries', () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  it('are those of the config as it is now', async () => {
+  it('follow edits to the config file', async () => {
     const path = join(folder, 'bisim.config.ts');
     const entry = join(import.meta.dirname, '../../../conformance/config.ts');
     for (const from of ['bisim', entry]) {
@@ -62,7 +62,7 @@ describe('libraries', () => {
     }
   });
 
-  it('are not kept of a config that is refused', async () => {
+  it('are not cached if the config is invalid', async () => {
     const path = join(folder, 'bisim.config.ts');
     writeFileSync(path, `${start}export default defineConfig({ rooms: [] });\n`);
     await expect(librariesNamed(path)).rejects.toThrow('is not a valid config');

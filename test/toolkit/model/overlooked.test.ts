@@ -1,4 +1,7 @@
-/** What TLC does not say though its "no error" depends on it. */
+/**
+ * Tests the warnings about cfg settings that weaken a "no error" verdict without any notice from
+ * TLC.
+ */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -37,23 +40,23 @@ function notes(cfg: string, text: readonly string[] = lift): string[] {
 }
 
 describe('a PROPERTY', () => {
-  it.each(['Always', 'Steps', 'Leads', 'There', 'Unknown'])('%s is left to TLC', (name) => {
+  it.each(['Always', 'Steps', 'Leads', 'There', 'Unknown'])('%s needs no warning', (name) => {
     expect(notes(`PROPERTY ${name}`)).toEqual([]);
   });
 
-  it('of one state is checked of the initial states alone', () => {
+  it('that is a state predicate gets a warning, because only initial states are checked', () => {
     const told =
       'Small is a state predicate: as a PROPERTY it was checked only in the initial states';
     expect(notes('PROPERTIES Always Small')).toEqual([expect.stringContaining(told)]);
     expect(notes('INVARIANT Small PROPERTY Small')).toEqual([]);
   });
 
-  it('for which the cfg puts another formula is that formula', () => {
+  it('that the cfg overrides is judged by its replacement', () => {
     expect(notes('CONSTANT Small <- Always PROPERTY Small')).toEqual([]);
   });
 });
 
-describe('states that the cfg takes for one', () => {
+describe('warns that the cfg merges states', () => {
   const crew = [
     lift[0]!,
     'CONSTANTS Crew, boss',
@@ -62,19 +65,19 @@ describe('states that the cfg takes for one', () => {
     '====',
   ];
 
-  it('by SYMMETRY of a value that the spec names', () => {
+  it('by a SYMMETRY that includes a value which the spec names', () => {
     const told = 'SYMMETRY Same treats boss like any other value of the set';
     const cfg = 'CONSTANTS boss = boss SYMMETRY Same CONSTANT Crew =';
     expect(notes(`${cfg} {ann, boss}`, crew)).toEqual([expect.stringContaining(told)]);
     expect(notes(`${cfg} {ann, bob}`, crew)).toEqual([]);
   });
 
-  it('by VIEW', () => {
+  it('by a VIEW', () => {
     expect(notes('VIEW Low')).toEqual([expect.stringContaining('more than Low may be missed')]);
   });
 });
 
-it('a search with bounds says where it ended', () => {
+it('warns that a constraint bounds the search', () => {
   const beyond = 'the search ended where CONSTRAINT Low or ACTION_CONSTRAINT Steps is false';
   expect(notes('CONSTRAINT Low ACTION_CONSTRAINT Steps')).toEqual([
     `${beyond}: nothing beyond it was checked`,
@@ -82,14 +85,14 @@ it('a search with bounds says where it ended', () => {
   expect(notes('CONSTRAINT Low PROPERTY Leads')[0]).toContain('not checked against any PROPERTY');
 });
 
-it('a constant with two values has the last', () => {
+it('warns that a constant with two values takes the last', () => {
   expect(notes('CONSTANTS Top = 5 Top = 2')).toEqual([
     'the cfg gives Top more than once: TLC took the last, 2',
   ]);
   expect(notes('CONSTANTS Top = 5 CONSTANT Top = 5')).toEqual([]);
 });
 
-it('a PlusCal translation without a checksum may be of an older algorithm', () => {
+it('warns that a PlusCal translation without a checksum may be out of date', () => {
   const algorithm = ['(* --algorithm Lift { } *)', '\\* BEGIN TRANSLATION', '\\* END TRANSLATION'];
   const sure = algorithm.map((line) => line.replace(/^.*BEGIN.*/, '$& (chksum(pcal) = "1")'));
   const translated = (lines: readonly string[]): string[] => [lift[0]!, ...lines, '===='];

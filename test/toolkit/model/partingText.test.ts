@@ -1,6 +1,7 @@
 /**
- * The expression on which the engine and TLC part. The engine's cfg gives definitions other values than TLC's: one reading
- * of the spec then makes all these mutants.
+ * Tests that the expression at which the engine and TLC diverge is found. The engine's cfg
+ * overrides definitions with other values than TLC's cfg, so the spec is parsed once for all these
+ * mutants.
  */
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
@@ -44,10 +45,10 @@ async function told(constants: string, said: TlcSaid, checkDeadlock = false): Pr
   return partingText(() => ({ program, explored }), said, askedOf(constants));
 }
 
-describe.skipIf(!hasJava)('the engine parts from TLC', () => {
+describe.skipIf(!hasJava)('a divergence between the engine and TLC', () => {
   beforeAll(() => specIn('Counter', counter).then(() => undefined));
 
-  describe('along a counterexample', () => {
+  describe('is located along a counterexample', () => {
     let said: TlcSaid;
     beforeAll(async () => {
       said = await runTlc(askedOf('Small = 4'));
@@ -69,18 +70,18 @@ describe.skipIf(!hasJava)('the engine parts from TLC', () => {
       expect(await told(constants, said)).toContain(`They diverge at Counter.tla${text}`);
     });
 
-    it('nowhere, where both have one spec', async () => {
+    it('unless both run the same spec', async () => {
       expect(await told('Small = 4', said)).toMatch(/^No diverging expression was found/);
     });
   });
 
-  it('at the action that leads on from a deadlock of TLC', async () => {
+  it('is located at the action that leaves a state which TLC reports as a deadlock', async () => {
     expect(await told('Last = 5', await runTlc(askedOf('Last = 4')))).toMatch(
       /^They diverge at Counter.tla:7:1, .*: the engine takes this step of Step\([12]\).*\n {2}from n = 4/,
     );
   });
 
-  describe('in a graph', () => {
+  describe('is located in a state graph', () => {
     let graph: StateGraph;
     beforeAll(async () => {
       graph = (await searchWithOutput({ ...askedOf('Bound = 5'), deadlock: false })).graph!;
@@ -98,7 +99,7 @@ describe.skipIf(!hasJava)('the engine parts from TLC', () => {
     });
   });
 
-  it('at what it finds false, where the graph is too large to ask for', async () => {
+  it('is located at the expression that the engine finds false, if the graph is too large to dump', async () => {
     const said = { verdict: 'ok', distinct: 1_000_000 };
     expect(await told('Small = 3', said)).toMatch(/:11:13, .*the engine finds SmallInv false/);
     expect(await told('Last = 4', said, true)).toMatch(/:10:9, .*finds no step.*\n {2}in n = 4/);

@@ -12,13 +12,13 @@ const edited = (from: RegExp, to: string): Buffer =>
   Buffer.from(whole.toString('latin1').replace(from, to), 'latin1');
 
 it.each([
-  ['cut short', whole.subarray(0, -1)],
-  ['given the hash of another spec', edited(/"hash":"/, '"hash":"0')],
-])('refuses a recording that is %s, by its name', (_, bytes) => {
+  ['truncated', whole.subarray(0, -1)],
+  ['edited to have a different spec hash', edited(/"hash":"/, '"hash":"0')],
+])('rejects a recording that is %s, and names the file', (_, bytes) => {
   expect(() => readRecording(path, bytes)).toThrow(`${path} is not a recorded graph`);
 });
 
-it('keeps what TLC has warned of', () => {
+it('preserves the warnings of TLC', () => {
   const warned = edited(/"boundedLeaves"/, '"warnings":["beware"],"boundedLeaves"');
   expect(readRecording(path, warned).facts.warnings).toEqual(['beware']);
 });

@@ -22,7 +22,7 @@ it.each([
   ['home/.cache/bisim/results/a', 'Point BISIM_CACHE'],
   ['home/.cache/bisimilar', 'Make that file'],
   ['specs', 'Make that file'],
-])('%s cannot be written: %s', (path, next) => {
+])('if %s cannot be written, the advice is: %s', (path, next) => {
   const told = taskError('check', new Error('no', { cause: refused(join(folder, path)) }));
   expect(told).toMatchObject({ exit: 'environment', next: expect.stringContaining(next) });
 });

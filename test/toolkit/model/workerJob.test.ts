@@ -1,4 +1,4 @@
-/** What crosses between a worker thread and the one that waits for it. */
+/** Throws `thrown` in a worker job, and returns the error as the waiting thread receives it. */
 import { MessageChannel } from 'node:worker_threads';
 import { describe, expect, it } from 'vitest';
 import { answering, thrownAgain, type Reply } from '../../../conformance/model/workerJob.ts';
@@ -10,12 +10,12 @@ async function crossed(thrown: Error): Promise<Error> {
   const run = answering('work', () => Promise.reject(thrown));
   const reply: Reply<unknown> = await run({ job: 1, port: port2 });
   port1.close();
-  if ('answer' in reply) throw new Error('it answered');
+  if ('answer' in reply) throw new Error('expected the job to fail');
   return thrownAgain(structuredClone(reply.error));
 }
 
-describe('an error of a worker thread', () => {
-  it('is the error that it was: a missing Java is no full disk', async () => {
+describe('an error in a worker thread', () => {
+  it('keeps its kind, so that missing Java is not reported as a full disk', async () => {
     for (const thrown of [
       new EnvironmentError('no-java', 'No Java on PATH.', 'Install one.'),
       new UsageError('bad-trace', 'run:3: no event', 'Record it again.'),
@@ -23,7 +23,7 @@ describe('an error of a worker thread', () => {
       const { name, code, message, next } = thrown;
       expect(await crossed(thrown)).toMatchObject({ name, code, message, next });
     }
-    // A full disk, and a cache folder that is a file.
+    // ENOSPC is a full disk, and ENOTDIR is a cache folder that is a file.
     for (const code of ['ENOSPC', 'ENOTDIR']) {
       const failed = Object.assign(new Error('write failed'), { code });
       expect(await crossed(failed)).toMatchObject({ name: 'EnvironmentError', code: 'disk' });
@@ -31,7 +31,7 @@ describe('an error of a worker thread', () => {
     expect(await crossed(new Error('odd'))).toMatchObject({ name: 'Error', message: 'odd' });
   });
 
-  it('ends a job that was told to end before it began', async () => {
+  it('aborts a job that was cancelled before it started', async () => {
     const { port1, port2 } = new MessageChannel();
     port1.postMessage('end');
     const run = answering('work', (_: number, { signal }) => Promise.resolve(signal.aborted));

@@ -1,4 +1,7 @@
-/** A mutant on which the engine and TLC differ is an error that names it, and the expression on which they part. */
+/**
+ * Tests that a disagreement between the engine and TLC about a mutant is an error, which names the
+ * mutant and the expression at which they diverge.
+ */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
@@ -18,9 +21,9 @@ SafeInv == n < 5`;
 
 const reason = 'SafeInv fails after 6 states';
 
-describe.skipIf(!hasJava)('a mutant that both judge', () => {
+describe.skipIf(!hasJava)('a mutant that both the engine and TLC check', () => {
   const cfgText = 'INIT Init\nNEXT Next\nINVARIANT SafeInv\nCHECK_DEADLOCK FALSE\n';
-  // The engine has the text without the patch.
+  // The engine gets the unpatched text.
   const source = { module: join(folder, 'Counter.tla'), cfgText };
   let mutant: SeededSpecMutant;
   let tlc: TlcResult;
@@ -55,7 +58,7 @@ describe.skipIf(!hasJava)('a mutant that both judge', () => {
     ['another property', 'TypeOK fails after 6 states'],
     ['another length', 'SafeInv fails after 7 states'],
     ['no violation', 'SafeInv holds'],
-  ])('is an error with the expression if the engine finds %s', async (_, other) => {
+  ])('is an error that shows the diverging expression if the engine finds %s', async (_, other) => {
     await expect(confirmKill(mutant, { reason: other, source }, tlc)).rejects.toThrow(
       /M1 in MCCounter.*TLC "SafeInv fails after 6 states". They diverge at Counter.tla:5:9, `n < 9`.*\n {2}from n = 4\n/,
     );

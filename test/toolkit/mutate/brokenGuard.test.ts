@@ -1,4 +1,7 @@
-/** A step in which code and model differ is told by what it breaks of its own action. */
+/**
+ * Tests that a step on which code and model differ is explained by the guard or effect of its
+ * action that it violates.
+ */
 import { describe, expect, it } from 'vitest';
 import { breachText, brokenGuard } from '../../../conformance/mutate/brokenGuard.ts';
 import { writtenSpecs } from '../spec/writtenSpecs.ts';
@@ -6,7 +9,8 @@ import { hasJava } from '../tlcPresent.ts';
 
 const { specIn } = writtenSpecs();
 
-// The history stands before the rest, so that it is the first to be false wherever it is not known.
+// The update of the history variable `had` precedes the guard, so it would be the first false
+// conjunct whenever `had` is hidden.
 const lock = String.raw`VARIABLES holder, had, turn
 Init == holder = "none" /\ had = {} /\ turn = "a"
 Take(c) ==
@@ -22,24 +26,24 @@ const guard = 'a guard of Take is false (Lock.tla:6:6)';
 const refusal = 'it breaks no guard, but refuses what Take allows (Lock.tla:4:1)';
 const effect = (line: number): string => `an effect of Take is false (Lock.tla:${line}:6)`;
 
-describe.skipIf(!hasJava)('what a mutant breaks', () => {
+describe.skipIf(!hasJava)('the diagnosis of a mutant', () => {
   it.each([
     ['a guard', 'forbidden', held, { ...held, holder: '"b"', had: '{"b"}' }, guard],
     ['an effect', 'forbidden', free, { ...held, had: '{"a"}' }, effect(7)],
-    ['a guard behind a hidden effect', 'forbidden', held, { holder: '"b"', turn: '"a"' }, guard],
+    ['a guard that follows an effect on a hidden variable', 'forbidden', held, { holder: '"b"', turn: '"a"' }, guard],
     [
-      'an effect that a hidden one follows',
+      'an effect that follows an effect on a hidden variable',
       'forbidden',
       free,
       { holder: '"a"', turn: '"a"' },
       effect(7),
     ],
-    ['what is to stay unchanged', 'forbidden', free, { holder: '"b"', turn: '"b"' }, effect(8)],
+    ['an UNCHANGED clause', 'forbidden', free, { holder: '"b"', turn: '"b"' }, effect(8)],
     ['an effect of the wrong type', 'forbidden', free, { holder: '"b"', turn: '1' }, effect(8)],
-    ['no guard, where it lacks a step', 'missing', free, {}, refusal],
-    ['no guard, where it throws for a step', 'threw', free, {}, refusal],
-    ['the guard behind which it throws', 'threw', held, {}, guard],
-    ['not told, where its view is wrong', 'view', free, {}, undefined],
+    ['a refusal, if the code lacks a step', 'missing', free, {}, refusal],
+    ['a refusal, if the code throws on an enabled step', 'threw', free, {}, refusal],
+    ['the guard, if the code throws on a disabled step', 'threw', held, {}, guard],
+    ['absent, if the view is wrong', 'view', free, {}, undefined],
   ] as const)('is %s', async (_, kind, state, after, text) => {
     const source = { module: await specIn('Lock', lock), cfgText: 'INIT Init\nNEXT Next\n' };
     const args = [{ name: 'c', value: '"b"' }];

@@ -1,4 +1,7 @@
-/** What ends a mutant of code and yet says nothing against it: a copy that fails anyway, no program, a limit. */
+/**
+ * Tests failures that must not count as killing a code mutant: the unmutated copy fails too, the
+ * mutant does not parse, or a time limit is too tight.
+ */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -42,7 +45,7 @@ const targetOf = (entry: string, timeoutMs = 60_000) =>
     timeoutMs,
   });
 
-it('refuses code whose unchanged copy fails', async () => {
+it('rejects code whose unmutated copy fails', async () => {
   written('limits.json', '{}');
   const reads = `import { readFileSync } from 'node:fs'; readFileSync(new URL('./limits.json', import.meta.url));`;
   const target = targetOf(written('reads.ts', light(reads)));
@@ -58,13 +61,13 @@ const jobOf = (mutated: string, probed = '', timeoutMs?: number) => ({
   mutant: { file, mutated: light(mutated), probed: light(probed) },
 });
 
-it('counts no kill for text that does not parse, nor for a thread that ends after the replay', async () => {
+it('counts no kill for a mutant that does not parse, or for a thread that exits after the replay', async () => {
   expect((await judge.judge(jobOf('const = ;'), signal, 1)).verdict).toBe('invalid');
   const survivor = judge.judge(jobOf('', 'process.exit(1);'), signal, 1);
   await expect(survivor).rejects.toThrow(/survived the replay/);
 }, 120_000);
 
-it('counts no kill for a limit that the real code comes near to, or was not timed against', async () => {
+it('counts no kill for a time limit that the real code comes close to, or was never measured against', async () => {
   const endless = jobOf('for (;;);', '', 20);
   await expect(judge.judge(endless, signal, 10)).rejects.toThrow(/the real code takes/);
   await expect(judge.judge(endless, signal)).rejects.toThrow(/does not end within 0.02 s$/);
@@ -75,7 +78,7 @@ it('stops a mutant that never returns when the run is interrupted', async () => 
   await expect(interrupted).rejects.toThrow(/abort/);
 }, 120_000);
 
-it('loads each copy of JavaScript anew', async () => {
+it('loads each copy of a JavaScript module afresh', async () => {
   const entry = written('plain.mjs', 'export const which = 0;');
   const loaded = [];
   for (const which of [1, 2]) {

@@ -1,4 +1,4 @@
-/** Mutants as patches, and patched copies of code that share nothing with the original. */
+/** Tests mutant patches, and that a patched copy of the code shares no state with the original. */
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -12,20 +12,20 @@ import { withStagedCode } from '../../../conformance/sources/stageCode.ts';
 const patch = { id: 'M1', file: 'lock.ts', find: 'free', replace: 'true' };
 
 describe('a patch', () => {
-  it('replaces the one place it names, dollar signs as they are', () => {
+  it('replaces its single match, and treats dollar signs literally', () => {
     expect(applyPatch('if (free) take();', { ...patch, replace: '$& $1' })).toBe(
       'if ($& $1) take();',
     );
   });
 
   for (const [title, text, change] of [
-    ['its text stands nowhere', 'if (open) take();', {}],
-    ['its text stands twice', 'free || free', {}],
-    ['its text overlaps itself', 'aaa', { find: 'aa' }],
+    ['its text does not occur', 'if (open) take();', {}],
+    ['its text occurs twice', 'free || free', {}],
+    ['its text has overlapping matches', 'aaa', { find: 'aa' }],
     ['it changes nothing', 'free', { replace: 'free' }],
-    ['it names no text', 'free', { find: '' }],
+    ['its text is empty', 'free', { find: '' }],
   ] as const) {
-    it(`does not apply where ${title}`, () => {
+    it(`does not apply if ${title}`, () => {
       expect(() => applyPatch(text, { ...patch, ...change })).toThrow(/M1 \(lock.ts\)/);
     });
   }
@@ -64,25 +64,25 @@ describe('a code mutant', () => {
   const run = async (path: string): Promise<number> =>
     ((await loadModule(path))['run'] as () => number)();
 
-  it('runs patched beside the original, which stays as it is', async () => {
+  it('runs alongside the original, which is unchanged', async () => {
     const mutated = await withMutant(guard, run);
     const original = await run(join(root, 'test/binding.ts'));
     expect([mutated, original]).toEqual([7, 1]);
   });
 
-  it('starts from fresh modules each time, shared by all their importers', async () => {
+  it('loads fresh modules each time, which all their importers share', async () => {
     const other = { ...guard, replace: 'false' };
     const results = [await withMutant(other, run), await withMutant(other, run)];
     expect(results).toEqual([1, 1]);
   });
 
-  it('leaves no folder behind, also where it throws', async () => {
+  it('leaves no folder behind, even if it throws', async () => {
     const failing = withMutant(guard, () => Promise.reject(new Error('stop')));
     await expect(failing).rejects.toThrow('stop');
     expect(readdirSync(temporary)).toEqual([]);
   });
 
-  it('is refused where the binding does not import the patched file', async () => {
+  it('is rejected if the binding does not import the patched file', async () => {
     writeFileSync(join(root, 'src/other.ts'), 'export const a = 1 === 1;\n');
     const other = { id: 'M2', file: 'src/other.ts', find: '1 === 1', replace: 'false' };
     await expect(withMutant(other, run)).rejects.toThrow(/not imported by test\/binding.ts/);

@@ -1,6 +1,6 @@
 /**
- * `bisim mutate`: what is killed, and by what; and that each kind of survivor is told from the others,
- * on a spec and code in which one of each was planted.
+ * Tests `bisim mutate`: which mutants are killed and by which check, and how survivors are
+ * classified. The spec and code below contain one survivor of each kind.
  */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -84,7 +84,10 @@ export const gate = {
 };
 `;
 
-/** The code also keeps a line for each value that it saw; a mutant keeps one for each step, for ever. */
+/**
+ * Code that also logs each distinct value. Its mutant logs every step, so its state grows without
+ * bound.
+ */
 const logging = `
 export function log(seen: readonly number[], n: number): readonly number[] {
   if (seen.includes(n)) return seen;
@@ -105,7 +108,7 @@ export const gate = {
 };
 `;
 
-/** The same as a service, with a state of its own behind promises. */
+/** The same counter as a service, with mutable state and asynchronous methods. */
 const server = `export class Counter {
   n = 0;
   readonly max: number;
@@ -134,7 +137,7 @@ export const gate = {
 };
 `;
 
-/** A member of a workspace: the class that its code takes from another stands beside it. */
+/** The project is a member of a workspace, and its code imports a class from a sibling folder. */
 const workspace = mkdtempSync(join(tmpdir(), 'bisim-gate-'));
 const root = join(workspace, 'gate');
 const files: Readonly<Record<string, string>> = {
@@ -191,7 +194,7 @@ const row = ({ mutants }: MutateReport, after: string) => {
 };
 
 describe('mutants of a spec', () => {
-  it('are killed by a property or by replay, or are told apart as survivors', async () => {
+  it('are killed by a property or by replay, or are classified as survivors', async () => {
     const { report, exitCode, text, cases } = await mutate({
       spec: true,
       only: [
@@ -203,14 +206,14 @@ describe('mutants of a spec', () => {
     expect(row(report, 'n <= Max')).toEqual(['comparison', 'killed', 'TypeOK']);
     expect(row(report, "n' = n + 2")).toEqual(['off-by-one', 'killed', 'replay']);
     expect(row(report, "n' = 1")).toEqual(['off-by-one', 'killed', 'replay']);
-    // The redundant guard: every state and step is as it was.
+    // Dropping the redundant guard changes no state or step.
     const redundant = report.mutants.filter(
       ({ line, operator }) => line === 11 && operator === 'drop-conjunct',
     );
     expect(redundant.map(({ verdict }) => verdict)).toEqual(['equivalent']);
-    // Special is never enabled, so what it does is outside the model's bounds.
+    // Special is never enabled, so its effect is outside the model's bounds.
     expect(row(report, "n' = 3")).toEqual(['off-by-one', 'outside', '']);
-    // The hidden variable stands in no property and in no view.
+    // No property or view mentions the hidden variable.
     expect(row(report, "noted' = noted")).toEqual(['drop-update', 'hole', '']);
     expect(report.verdict).toBe('violation');
     expect(exitCode).toBe(1);
@@ -222,7 +225,7 @@ describe('mutants of a spec', () => {
   }, 240_000);
 });
 
-describe('mutants of code that runs', () => {
+describe('mutants with a running binding', () => {
   const judged = async (kind: 'spec' | 'code', only: string[]) => {
     const cwd = join(repository, 'test/toolkit/examples/lock');
     const { signal } = new AbortController();
@@ -232,7 +235,7 @@ describe('mutants of code that runs', () => {
     return mutants.map(({ after, verdict, by }) => [after, verdict, by]);
   };
 
-  it('are killed by tours of the mutated model, where no property sees them', async () => {
+  it('are killed by tours of the mutated model if no property detects them', async () => {
     expect(await judged('spec', ['drop-conjunct@Lock.tla:49'])).toEqual([
       ['/\\ TRUE', 'killed', 'replay'],
     ]);
@@ -250,8 +253,8 @@ describe('mutants of code that runs', () => {
 });
 
 describe('mutants of code', () => {
-  // Copies of the code have copies of its classes, which are never strictly equal.
-  it('are killed by replay, or are told apart as survivors', async () => {
+  // Each copy of the code has its own classes, whose instances are never strictly equal.
+  it('are killed by replay, or are classified as survivors', async () => {
     const only = codeOperators.filter((operator) => operator !== 'drop-statement');
     const { report } = await mutate({ code: true, only });
     expect(row(report, 's.n <= max')).toEqual(['comparison', 'killed', 'replay']);
@@ -262,23 +265,23 @@ describe('mutants of code', () => {
     ]);
     expect(row(report, 's.n > 0')).toEqual(['comparison', 'killed', 'replay']);
     expect(row(report, '{ ...s, n: 3 }')).toEqual(['off-by-one', 'outside', '']);
-    // Results of a class of the code's own are the same by what they hold.
+    // Instances of the code's own classes are compared by content.
     expect(row(report, 'i >= 9')).toEqual(['comparison', 'equivalent', '']);
-    // Initial states are a set, in whatever order, however often each is made.
+    // Initial states form a set, so their order and duplicates do not matter.
     expect(row(report, 'length: 3')).toEqual(['off-by-one', 'equivalent', '']);
-    // What is sent never reaches the view: the binding drops it.
+    // Sent messages never reach the view, because the binding drops them.
     expect(row(report, 'sent: []')).toEqual(['empty-array', 'hole', '']);
   }, 240_000);
 
-  it('that never end are ended, and killed by that', async () => {
-    // Without `i += 1` the loop goes on for ever.
+  it('that never terminate are stopped and count as killed', async () => {
+    // Without `i += 1` the loop never ends.
     const { report, lines } = await mutate({ code: true, only: ['drop-statement'], timeout: 2 });
     const endless = report.mutants.filter(({ before }) => before === 'i += 1;');
     expect(endless.map(({ verdict, by }) => [verdict, by])).toEqual([['killed', 'limit']]);
     expect(lines.some((line) => line.includes('killed by limit'))).toBe(true);
   }, 180_000);
 
-  it('whose own state grows without end are ended by the states they reach, not by the clock', async () => {
+  it('whose state grows without bound are stopped by the state limit, not by the time limit', async () => {
     const { signal } = new AbortController();
     const only = ['skip-guard@src/log.ts'];
     const { report } = await mutate({ code: true, only, timeout: 3_600 }, signal, 'test/log.ts');
@@ -286,7 +289,7 @@ describe('mutants of code', () => {
     expect(report.mutants[0]?.reason).toMatch(/pairs of a model state and a code state/);
   }, 180_000);
 
-  it('come from every operator, each of which leaves a program', () => {
+  it('are generated by every operator, and always parse', () => {
     const text = `import { z } from './z.ts';
       type Never = 1 | 2;
       export function f(a: number, b: readonly number[], s: { x: number }) {
@@ -311,7 +314,7 @@ describe('mutants of code', () => {
 });
 
 describe('a mutation run', () => {
-  it('takes as many mutants as it is told, the same for the same seed', () => {
+  it('samples the requested number of mutants, deterministically for a seed', () => {
     const all = Array.from({ length: 100 }, (_, i) => i);
     expect(sampled(all, 10, 1)).toEqual(sampled(all, 10, 1));
     expect(sampled(all, 10, 1)).not.toEqual(sampled(all, 10, 2));
@@ -319,7 +322,7 @@ describe('a mutation run', () => {
     expect(sampled(all, 200, 1)).toEqual(all);
   });
 
-  it('names each mutant once, and none that changes nothing', () => {
+  it('gives each mutant a unique id, and drops duplicates and edits that change nothing', () => {
     const edit = { operator: 'o', file: '/a', inside: '', start: 0, end: 1, replacement: 'b' };
     const edits = [edit, edit, { ...edit, replacement: 'c' }, { ...edit, replacement: 'a' }];
     const whole = edits.map((each) => ({ ...each, probe: each }));
@@ -327,7 +330,7 @@ describe('a mutation run', () => {
     expect(made.map(({ id }) => id)).toEqual(['o@a:1', 'o@a:1#2']);
   });
 
-  it('is refused where nothing can be mutated, or the code does not conform as it is', async () => {
+  it('is rejected if there is nothing to mutate, or the unmutated code does not conform', async () => {
     await expect(mutate({ code: true, only: ['nothing'] })).rejects.toThrow(/nothing to mutate/);
     writeFileSync(join(root, 'src/gate.ts'), code.replace('i += 1', 'i += 0.5'));
     try {
@@ -337,7 +340,7 @@ describe('a mutation run', () => {
     }
   }, 180_000);
 
-  it('that was ended claims nothing', async () => {
+  it('that is interrupted gives no verdict', async () => {
     const ending = new AbortController();
     const running = mutate({ spec: true, parallel: 1 }, ending.signal);
     setImmediate(() => ending.abort());
@@ -347,7 +350,7 @@ describe('a mutation run', () => {
   }, 180_000);
 });
 
-it('keeps no verdict on code that was edited while its mutants were judged', async () => {
+it('does not cache a verdict for code that was edited while its mutants were checked', async () => {
   vi.stubEnv('BISIM_CACHE', join(workspace, 'cache'));
   const bound = await bindingFiles({ path: 'test/gate.ts', from: root });
   const { signal } = new AbortController();

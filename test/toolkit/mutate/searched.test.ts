@@ -1,4 +1,7 @@
-/** The engine finds what a mutant does to states, also where the cfg has temporal properties; those are TLC's. */
+/**
+ * Tests that the engine finds a mutant's invariant violations even if the cfg also has temporal
+ * properties, which are left to TLC.
+ */
 import { readFile } from 'node:fs/promises';
 import { describe, expect, it } from 'vitest';
 import { Variants } from '../../../conformance/engine/variants.ts';
@@ -35,7 +38,7 @@ describe.skipIf(!hasJava)('a mutant of a model with a temporal property', () => 
     expect(broken?.trace).toHaveLength(4);
   });
 
-  it('is left to TLC where its states are in order', async () => {
+  it('is left to TLC if no invariant fails', async () => {
     expect(await found('% 1 + 1', 'INVARIANT SmallInv\nPROPERTY BackProp\n')).toBeUndefined();
     expect(await found('% 4', 'PROPERTY BackProp\n')).toBeUndefined();
   });

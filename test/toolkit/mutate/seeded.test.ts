@@ -1,4 +1,4 @@
-/** The mutants of mutants.json: what does not count as a kill. */
+/** Tests failures of the mutants in mutants.json that must not count as kills. */
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { hasJava, presentJar } from '../tlcPresent.ts';
 import { toyFiles, ToyProject } from '../toyProject.ts';

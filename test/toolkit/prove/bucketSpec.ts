@@ -1,4 +1,6 @@
-/** One module for all tests of the verdict and the command, so that SANY reads it once. */
+/**
+ * The tests of the verdict and of the command share this module, so that SANY parses it only once.
+ */
 export const bucketSpec = String.raw`---- MODULE Bucket ----
 EXTENDS Integers, FiniteSets
 CONSTANTS Capacity, Clients

@@ -1,4 +1,4 @@
-// The models are written out, so that they can also be wrong.
+// The solver's models are written by hand here, so that the tests can also supply wrong ones.
 import { beforeAll, describe, expect, it } from 'vitest';
 import {
   confirmCounterexample,
@@ -149,7 +149,7 @@ describe.skipIf(!hasJava)('confirmCounterexample', () => {
     expect(found.unconfirmedReason).toContain(reason);
   });
 
-  it('does not take an infinite set for an undefined expression', async () => {
+  it('does not mistake an infinite set for an undefined expression', async () => {
     const task: Task = { kind: 'definedness', action: 'Add' };
     const found = await confirm(task, { before }, ['Max', 'Amount']);
     expect(found.unconfirmedReason).toContain('all elements of Nat');

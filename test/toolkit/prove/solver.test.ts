@@ -125,7 +125,7 @@ describe('cached answers', () => {
   });
 });
 
-it('does not take a model under fewer hypotheses for a counterexample', async () => {
+it('does not treat a model found under fewer hypotheses as a counterexample', async () => {
   const query = { script: (lemmas) => (lemmas ? positive : contradiction) } as Query;
   const fewer = { ...settings, lemmas: [] };
   expect(await decide(query, [fewer], new Answers(wasm))).toBe('unknown');

@@ -20,7 +20,9 @@ afterAll(() => {
   project.remove();
 });
 
-/** The text report. The other reports must agree with it. */
+/**
+ * Runs a proof and returns the text report, after checking that the other reports agree with it.
+ */
 async function run(
   request: Partial<ProofRequest>,
   cfg = bucketCfg(),
