@@ -1,4 +1,7 @@
-/** What recordings tell of causes: who must have done what before an event, and nothing more. */
+/**
+ * Tests the causes that are inferred from recordings: the events of other processes that must
+ * precede an event, and no others.
+ */
 import { afterAll, describe, expect, it } from 'vitest';
 import { createRecorder, type Recorder } from '../../../conformance/recorder.ts';
 import { causesOf, type Cause } from '../../../conformance/recording/causes.ts';
@@ -43,8 +46,8 @@ const written = (
 
 const at = (recording: number, count: number) => ({ recording, count });
 
-describe('causes', () => {
-  it('are what the named sender of a message had done, once for each event', async () => {
+describe('the causes of an event', () => {
+  it('are the earlier events of a message’s named sender, listed once per event', async () => {
     const [ann, bob, cy] = await recorded('named', (one, two, three) => {
       for (let i = 0; i < 3; i++) two.record('Work');
       one.record('Ask');
@@ -59,7 +62,7 @@ describe('causes', () => {
     expect(bob).toEqual([[], [], [], [[at(0, 1)]], []]);
   });
 
-  it('are one of several where a message does not tell its sender', async () => {
+  it('are a choice of alternatives if a message does not name its sender', async () => {
     const [, , cy] = await recorded('unnamed', (one, two, three) => {
       one.record('Ask');
       two.record('Ask');
@@ -69,14 +72,14 @@ describe('causes', () => {
     expect(cy).toEqual([[[at(0, 1), at(1, 1)]]]);
   });
 
-  it('are no events of a process that began again after it had sent the message', async () => {
+  it('exclude events that the sender recorded after it restarted', async () => {
     const files = names.map((name) => recordings.path(`again-${name}`));
     const recorderOf = (i: number): Recorder =>
       createRecorder({ file: files[i]!, process: names[i]!, run: 'again' });
     const [ann, bob, cy] = [0, 1, 2].map(recorderOf) as [Recorder, Recorder, Recorder];
     ann.record('Work');
     for (let i = 0; i < 5; i++) bob.record('Work');
-    // What ann passes on is later than all that she recorded.
+    // The clock that ann sends is later than all the events that she recorded.
     ann.receive(bob.send(), 'bob');
     cy.receive(ann.send(), 'ann');
     cy.record('Answer');
@@ -88,7 +91,7 @@ describe('causes', () => {
     expect(causes).toEqual([[[at(0, 1)], [at(1, 5)]]]);
   });
 
-  it('are the events of another recorder of the same clock', async () => {
+  it('include the events of another recorder that shares the clock', async () => {
     const clock = { time: 0 };
     const files = ['one', 'two'].map((name) => recordings.path(`shared-${name}`));
     const one = createRecorder({ file: files[0]!, process: 'one', clock });
@@ -104,12 +107,12 @@ describe('causes', () => {
     ]);
   });
 
-  it('are told by clocks that jump where the recorder did not write down what came', async () => {
+  it('are inferred from clock jumps if the recorder did not log received messages', async () => {
     const lines = [[{ clock: 1 }, { clock: 2 }], [{ clock: 3 }, { clock: 4 }], [{ clock: 5 }]];
     expect(await written('jump', lines)).toEqual([[[], []], [[[at(0, 2)]], []], [[[at(1, 2)]]]]);
   });
 
-  it('are not told by the numbers of other programs, which they may take after the step', async () => {
+  it('are not inferred from the counters of other programs, which may be read after the step', async () => {
     const lines = [
       [{ clock: 1 }, { clock: 2 }, { clock: 5 }],
       [{ clock: 3 }, { clock: 4 }],
@@ -120,7 +123,7 @@ describe('causes', () => {
     ]);
   });
 
-  it('are not told by times of day, which jump by themselves', async () => {
+  it('are not inferred from wall-clock times, which jump without any message', async () => {
     const lines = [
       [{ clock: 1000 }, { clock: 1010 }],
       [{ clock: 1001 }, { clock: 1011 }],
@@ -131,7 +134,7 @@ describe('causes', () => {
     ]);
   });
 
-  it('are told by a number that came as text', async () => {
+  it('are inferred from a clock that was received as a string', async () => {
     const [, bob] = await recorded('text', (one, two) => {
       one.record('Ask');
       two.receive(String(one.send()), 'ann');
@@ -140,18 +143,18 @@ describe('causes', () => {
     expect(bob).toEqual([[[at(0, 1)]]]);
   });
 
-  it('stay what they are beside a recording with times', async () => {
+  it('are unaffected by another recording that has timestamps', async () => {
     const lines = [[{ clock: 1 }], [{ clock: 2, heard: [1] }], [{ clock: 9, begin: 1, end: 2 }]];
     expect((await written('mixed', lines))[1]).toEqual([[[at(0, 1)]]]);
   });
 
-  it('are the events of the sender in a file of several processes', async () => {
+  it('are the events of the sender in a file with several processes', async () => {
     const several = [{ clock: 1 }, { clock: 2, process: 'dan' }, { clock: 3 }];
     const lines = [several, [{ clock: 5, heardFrom: { dan: 4 } }]];
     expect((await written('several', lines))[1]).toEqual([[[at(0, 2)]]]);
   });
 
-  it('stand before their events, or the recording is refused', async () => {
+  it('must precede the event, or the recording is rejected', async () => {
     const later = [{ clock: 1, heard: [1] }];
     await expect(written('later', [later])).rejects.toThrow('expected a list of clocks before 1');
     const named = [{ clock: 1, heardFrom: { bob: 7 } }];

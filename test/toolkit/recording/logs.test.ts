@@ -1,4 +1,4 @@
-/** Reading logs through a mapping, and traces that other tools wrote. */
+/** Tests reading logs through a mapping, and reading traces that other tools wrote. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';

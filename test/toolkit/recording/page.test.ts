@@ -1,6 +1,6 @@
 /**
- * docs/bisim/recordings.md, literally: its writers in Python and Go are run, and what they write is held to
- * the spec that `bisim init` writes, without a binding.
+ * Runs the Python and Go writers exactly as docs/bisim/recordings.md prints them, and validates
+ * their output, without a binding, against the spec that `bisim init` generates.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync } from 'node:fs';

@@ -1,6 +1,6 @@
 /**
- * The recorder as a program sees it: what stands in the file, whatever happens to the program, the
- * disk or the values; and the reader, which takes files from anywhere.
+ * Tests what the recorder writes, even if the program crashes, the disk fails or a value is
+ * invalid. Also tests the reader, which must cope with arbitrary files.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -41,7 +41,7 @@ const linesOf = (path: string): unknown[] =>
     .map((line) => JSON.parse(line) as unknown);
 
 describe('createRecorder', () => {
-  it('writes a header, then one line an action, at once', () => {
+  it('writes a header, then one line per action, without buffering', () => {
     const file = recordings.path('plain');
     const recorder = createRecorder({ file, process: 'p1', run: 'r' });
     recorder.record('Accept', { r: 'x', b: 2 }, { votes: new Set([1]), best: modelValue('a1') });
@@ -58,7 +58,7 @@ describe('createRecorder', () => {
     recorder.close();
   });
 
-  it('gathers lines up to the bytes asked for, and writes them on flush and close', () => {
+  it('buffers lines up to batchBytes, and writes them on flush and close', () => {
     const file = recordings.path('batched');
     const recorder = createRecorder({ file, process: 'p', batchBytes: 1000 });
     recorder.record('A');
@@ -71,7 +71,7 @@ describe('createRecorder', () => {
     expect(linesOf(file)).toHaveLength(42);
   });
 
-  it('orders events of several processes by what caused them, whichever file comes first', async () => {
+  it('orders events of several processes causally, regardless of the order of the files', async () => {
     const [one, two] = ['one', 'two'].map((process) =>
       createRecorder({ file: recordings.path(process), process, run: 'r' }),
     ) as [ReturnType<typeof createRecorder>, ReturnType<typeof createRecorder>];
@@ -85,15 +85,15 @@ describe('createRecorder', () => {
     two.close();
     one.close();
     const files = [await read(recordings.path('two')), await read(recordings.path('one'))];
-    const names = (order: readonly Recording[]): string[] =>
+    const actionsOf = (order: readonly Recording[]): string[] =>
       mergeRecordings(order, { merge: false }).flatMap(({ events }) =>
         events.map(({ actions }) => actions.join()),
       );
-    expect(names(files).slice(-3)).toEqual(['Send', 'Receive', 'Reply']);
-    expect(names([...files].reverse())).toEqual(names(files));
+    expect(actionsOf(files).slice(-3)).toEqual(['Send', 'Receive', 'Reply']);
+    expect(actionsOf([...files].reverse())).toEqual(actionsOf(files));
   });
 
-  it('goes on where an earlier process of its name was torn, with a later clock', async () => {
+  it('resumes after a torn line left by an earlier process of the same name, with a later clock', async () => {
     const file = recordings.path('again');
     const first = createRecorder({ file, process: 'p' });
     first.record('A');
@@ -149,7 +149,7 @@ describe('createRecorder', () => {
     expect(recorder.error?.message).toContain('ENOSPC');
   });
 
-  it('ends before its bound, and says so to the reader', async () => {
+  it('stops at its size limit, and the reader reports that', async () => {
     const file = recordings.path('bound');
     const recorder = createRecorder({ file, process: 'p', maxBytes: 500 });
     for (let i = 0; i < 100; i++) recorder.record('Step', { i });
@@ -160,7 +160,7 @@ describe('createRecorder', () => {
     expect(notes.join()).toContain('the recorder stopped here: the recording reached its limit');
   });
 
-  it('leaves a readable file behind a process that is killed', async () => {
+  it('leaves a readable file when its process is killed', async () => {
     const file = recordings.path('killed');
     const recorder = fileURLToPath(
       new URL('../../../dist/conformance/recorder.js', import.meta.url),
@@ -183,7 +183,7 @@ describe('createRecorder', () => {
     expect(notes.length).toBeLessThanOrEqual(1);
   });
 
-  it('needs no package: production code may carry it', async () => {
+  it('imports no package, so production code can include it', async () => {
     const seen = new Set<string>();
     const follow = (url: URL): void => {
       if (seen.has(url.href)) return;
@@ -223,34 +223,34 @@ describe('values in recordings', () => {
     ['a set', (inner) => new Set([inner])],
     ['a function', (inner) => new Map([[1, inner]])],
     ['a record that is written as a function', (inner) => ({ '#odd': inner })],
-  ])('are read once where they hold themselves by %s', (_, holding) => {
+  ])('are read only once if they form a cycle through %s', (_, holding) => {
     let reads = 0;
-    const whole = {
+    const cyclic = {
       get large(): number {
         return ++reads;
       },
       again: 0 as TlaValue,
     };
-    whole.again = holding(whole);
-    expect(() => encodeValue(whole, 'x')).toThrow(/x\.again.* is in a cycle/);
+    cyclic.again = holding(cyclic);
+    expect(() => encodeValue(cyclic, 'x')).toThrow(/x\.again.* is in a cycle/);
     expect(reads).toBe(1);
   });
 
-  it('may hold one part twice, and are refused where they are too deep', () => {
+  it('may contain the same part twice, and are rejected if nested too deeply', () => {
     const part = [1];
     expect(encodeValue([part, [part]], 'x')).toEqual([[1], [[1]]]);
     const deep = Array.from({ length: 201 }).reduce<TlaValue>((inner) => [inner], 0);
     expect(() => encodeValue(deep, 'x')).toThrow(/nested too deep/);
   });
 
-  test.prop([value])('read back as what was recorded', (given) => {
+  test.prop([value])('round-trip through encoding and decoding', (given) => {
     const table = new ValueTable();
     const encoded = JSON.parse(JSON.stringify(encodeValue(given, 'x'))) as unknown;
     const back = decodeValue(encoded, 'x', { modelValues: new Set() });
     expect(same(table, back)).toEqual(same(table, given));
   });
 
-  test.prop([fc.json()])('are a value or a reason, whatever the JSON', (json) => {
+  test.prop([fc.json()])('decode to a value or throw BadValueError, for any JSON', (json) => {
     const recorded = JSON.parse(json) as unknown;
     try {
       decodeValue(recorded, 'x', { modelValues });
@@ -260,7 +260,10 @@ describe('values in recordings', () => {
   });
 });
 
-/** The number of a value, or the reason it has none: a Map with one key twice, say. */
+/**
+ * The interned id of a value, or the error code if it has none, such as for a Map with a duplicate
+ * key.
+ */
 function same(table: ValueTable, given: TlaValue): unknown {
   try {
     return table.intern(given);
@@ -282,7 +285,7 @@ describe('readRecording', () => {
   };
   const head = `${JSON.stringify(header)}\n`;
 
-  it('refuses what is no recording at its line', async () => {
+  it('rejects a malformed recording, with the line number', async () => {
     expect(await refused('')).toBe('run:1: the file is empty: not a recording');
     expect(await refused('noise\n')).toContain('run:1: not one JSON value');
     expect(await refused('noise')).toContain('run:1: there is no header line');
@@ -301,7 +304,7 @@ describe('readRecording', () => {
     expect(await refused(`${head.replace('1', '9')}`)).toContain('unsupported recording version 9');
   });
 
-  it('refuses integers that TLC would not hold, with line and variable', async () => {
+  it('rejects integers outside the range of TLC, with line and variable', async () => {
     const line = (changed: string): string =>
       `${head}{"clock":1,"action":"A","changed":${changed}}\n`;
     expect(await refused(line('{"t":2147483648}'))).toContain(
@@ -328,7 +331,7 @@ describe('readRecording', () => {
   const runs = process.env['BISIM_LONG'] === '1' ? 1_000_000 : 500;
 
   test.prop([fc.array(spoil, { maxLength: 4 })], { numRuns: runs })(
-    'gives events or a reason, whatever was done to the bytes',
+    'returns events or throws a usage error, however the bytes are corrupted',
     (changes) => {
       let spoilt = text;
       for (const { at, cut, put } of changes) {
@@ -349,7 +352,7 @@ describe('readRecording', () => {
     600_000,
   );
 
-  it('passes over a torn last line, and says so', async () => {
+  it('skips a torn last line, and reports it', async () => {
     const file = recordings.path('torn');
     writeFileSync(file, `${head}{"clock":1,"action":"A"}\n{"clock":2,"act`);
     const { events, notes } = await read(file);
@@ -357,7 +360,7 @@ describe('readRecording', () => {
     expect(notes).toEqual(['run:3: skipped a truncated line, probably left by a crash']);
   });
 
-  it('reads model values by their names, and changes of parts', async () => {
+  it('reads model values by name, and partial changes', async () => {
     const file = recordings.path('parts');
     const recorder = createRecorder({ file, process: 'p' });
     const none = modelValue('None');
