@@ -1,4 +1,7 @@
-/** Behaviours on toy code: the state is carried, the history collected, each planted bug caught. */
+/**
+ * Tests replay of behaviours on toy code: the code's state is carried from step to step, the
+ * history is collected, and each seeded bug is caught.
+ */
 import { describe, expect, it } from 'vitest';
 import { edgeTours } from '../../../conformance/graph/tour.ts';
 import type { Trace } from '../../../conformance/graph/traces/simulation.ts';
@@ -38,8 +41,8 @@ function pathOf(...steps: [string, string | number][]): Int32Array {
   return Int32Array.from(edges);
 }
 
-describe('a behaviour on right code', () => {
-  it('runs to its end, for tours over all edges', () => {
+describe('a behaviour on correct code', () => {
+  it('runs to completion for tours that cover all edges', () => {
     const runner = new BehaviourRunner(graph, voting, options);
     const results = tours.map((trace) => runner.run(trace));
     expect(results.every(({ verdict }) => verdict === 'ok')).toBe(true);
@@ -47,7 +50,7 @@ describe('a behaviour on right code', () => {
     expect(steps).toBeGreaterThanOrEqual(graph.edgeCount);
   });
 
-  it('gives the history its clients saw', () => {
+  it('returns the history that its clients saw', () => {
     const result = runBehaviour(short, voting, options);
     expect(result.events).toEqual([
       { type: 'invoke', process: 'a1', op: 'write', key: 'k', value: 1 },
@@ -56,7 +59,7 @@ describe('a behaviour on right code', () => {
     expect(historyOf(result.events)).toMatchObject([{ op: 'write', invoke: 0, return: 1 }]);
   });
 
-  it('needs no labels where all of them may be tried, and none with arguments by name alone', () => {
+  it('needs no labels, or only action names, if it is given the labels to try', () => {
     const bare: Trace = { ...short, labels: [undefined, undefined, undefined] };
     const named: Trace = { ...short, labels: short.labels.map((l) => ({ ...l!, args: [] })) };
     for (const trace of [bare, named]) {
@@ -90,8 +93,8 @@ describe('tours that resume from a shared prefix', () => {
   });
 });
 
-describe('a behaviour on wrong code', () => {
-  it('fails at the step where the code leads elsewhere, with the path and the difference', () => {
+describe('a behaviour on buggy code', () => {
+  it('fails at the step where the code diverges, with the path and the difference', () => {
     const found = failing(
       {},
       {
@@ -109,12 +112,12 @@ describe('a behaviour on wrong code', () => {
     expect(failure?.text).toContain("reaches a state that the code's does not");
   });
 
-  it('fails where the code cannot take the step', () => {
-    const [found] = failing({}, { Forget: () => undefined });
-    expect(found?.failure?.summary).toContain('it is not enabled in the code');
+  it('fails if the code cannot take the step', () => {
+    const [violation] = failing({}, { Forget: () => undefined });
+    expect(violation?.failure?.summary).toContain('it is not enabled in the code');
   });
 
-  it('finds a bug that hangs on what the code carries along, which decoding would repair', () => {
+  it('finds a bug that depends on extra state in the code, which decoding would reset', () => {
     type Tired = World & { forgotten?: number };
     const found = failing(
       {},
@@ -131,7 +134,7 @@ describe('a behaviour on wrong code', () => {
     expect(found.length).toBeGreaterThan(0);
   });
 
-  it('fails where it starts elsewhere, throws, or changes its state', () => {
+  it('fails if the code starts in the wrong state, throws, or mutates its state', () => {
     const start = withAcceptor(voting.init({}) as World, 'a1', { promised: 1 });
     const fails = () => {
       throw new Error('broken');
@@ -152,12 +155,12 @@ describe('a behaviour on wrong code', () => {
     expect(failing({ view: half })[0]?.failure).toMatchObject({ kind: 'view' });
   });
 
-  it('fails where there is no state at all', () => {
+  it('fails if it has no states', () => {
     const empty = { ...short, length: 0, states: new Int32Array(0), labels: [] };
     expect(runBehaviour(empty, voting, options).failure).toMatchObject({ kind: 'empty' });
   });
 
-  it('is refused where the binding does not fit the spec', () => {
+  it('is rejected if the binding does not match the spec', () => {
     const { Forget: _, ...actions } = voting.actions;
     expect(() => runBehaviour(short, { ...voting, actions }, options)).toThrow(
       expect.objectContaining({ code: 'missing-action' }),

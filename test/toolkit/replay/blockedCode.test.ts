@@ -1,4 +1,6 @@
-/** Code that never returns is stopped, by the time limit or by Ctrl-C, from every entry point. */
+/**
+ * Tests that every entry point can stop code that never returns, by the time limit or by Ctrl-C.
+ */
 import { spawn } from 'node:child_process';
 import { existsSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,7 +13,7 @@ import { ToyProject } from '../toyProject.ts';
 const repository = fileURLToPath(new URL('../../..', import.meta.url));
 const original = toyFiles['test/register.ts'];
 
-/** The file `blocked` shows that the loop has begun. */
+/** The file `blocked` signals that the loop has started. */
 const block = `import { writeFileSync } from 'node:fs';
 const block = (): never => { writeFileSync('blocked', ''); for (;;); };\n`;
 
@@ -63,7 +65,7 @@ describe.skipIf(!hasJava)('code that blocks its thread', () => {
     ['verify', 'action', []],
     ['verify', 'load', []],
     ['mutate', 'view', ['test/register.ts', ...cfg, '--spec', '--max', '1']],
-  ] as const)('does not keep Ctrl-C from ending %s, in its %s', async (command, where, args) => {
+  ] as const)('does not prevent Ctrl-C from stopping %s while it is blocked in %s', async (command, where, args) => {
     const marker = join(toy.root, 'blocked');
     rmSync(marker, { force: true });
     toy.write({ 'test/register.ts': blocking[where], 'bisim.config.ts': config(600_000) });

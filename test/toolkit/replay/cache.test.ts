@@ -1,6 +1,6 @@
 /**
- * Results of earlier runs: what passed is taken again only where nothing that decides it has changed,
- * and never where nobody can know whether something has.
+ * Tests the cache of replay results. A passing result is reused only if none of its inputs has
+ * changed, and never if a change could go undetected.
  */
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -31,7 +31,7 @@ const files = {
 
 beforeAll(async () => {
   toy = new ToyProject(files);
-  // A cache of its own would have the jar fetched once more.
+  // Without this, the separate cache would download the TLC jar again.
   if (hasJava) vi.stubEnv('TLA2TOOLS_JAR', (await presentJar()).path);
   vi.stubEnv('BISIM_CACHE', toy.cache);
 });
@@ -50,7 +50,7 @@ const fresh = { verdict: 'ok', cached: false };
 const known = { verdict: 'ok', cached: true };
 
 describe.skipIf(!hasJava)('a replay that passed before', () => {
-  it('is run again where the code, what it imports, a package, Node or the seed changed', async () => {
+  it('is run again if the code, its imports, a package, Node or the seed changed', async () => {
     const changes: Record<string, string> = {
       'test/register.ts': `${binding}// changed\n`,
       'src/register.ts': `import './deep.ts';\n${code}// changed\n`,
@@ -77,15 +77,16 @@ describe.skipIf(!hasJava)('a replay that passed before', () => {
     expect(await run()).toEqual(fresh);
   });
 
-  it('is not taken for code that changed into wrong code', async () => {
+  it('is not reused after a bug is introduced into the code', async () => {
     toy.write({ 'src/register.ts': `import './deep.ts';\n${code}`.replace(', value: c }', ' }') });
     expect(await run()).toEqual({ verdict: 'violation', cached: false });
     expect(await run()).toEqual({ verdict: 'violation', cached: false });
     toy.write(files);
   });
 
-  // The key holds the simulated traces themselves: jar, seed and length do not tell what they are.
-  it('is run again where the spec or its cfg changed, also along simulations', async () => {
+  // The cache key includes the simulated traces, because the jar, seed and length do not determine
+  // them.
+  it('is run again if the spec or its cfg changed, in simulation mode too', async () => {
     const simulation = { mode: 'simulation', num: 5, depth: 12 } as const;
     const spec = toyFiles['specs/Register.tla'];
     for (const options of [{}, simulation]) {
@@ -108,13 +109,13 @@ describe.skipIf(!hasJava)('a replay that passed before', () => {
   });
 });
 
-describe('code of which nobody can know whether it changed', () => {
+describe('opaque code, whose inputs may change undetected,', () => {
   const opaque = (text: string): string | undefined => {
     writeFileSync(join(toy.root, 'src/entry.ts'), text);
     return codeClosure(join(toy.root, 'src/entry.ts')).opaque;
   };
 
-  it('is code that reads files, asks other programs, or imports by a name that is put together', () => {
+  it('includes code that reads files, calls other programs, or computes an import path', () => {
     for (const text of [
       "import { readFileSync } from 'node:fs';",
       "import http2 from 'http2';",
@@ -152,8 +153,8 @@ describe('code of which nobody can know whether it changed', () => {
       expect(opaque(text), text).toBeUndefined();
   });
 
-  // Else `npm run verify` would replay every graph anew where nothing has changed.
-  it('is not code whose import may stand for several files: all of them count', () => {
+  // Otherwise `npm run verify` would replay every graph again although nothing has changed.
+  it('excludes an import that may resolve to several files, because all of them are hashed', () => {
     const all = ['impl.cts', 'impl.js', 'impl.json', 'impl.mjs', 'impl.ts', 'impl/index.mts'];
     toy.write(Object.fromEntries(all.map((name) => [`twins/${name}`, '1'])));
     toy.write({ 'twins/main.ts': "import './impl';" });
@@ -168,13 +169,13 @@ describe('code of which nobody can know whether it changed', () => {
     expect(codeClosure(entry).opaque).toContain('package.json');
   });
 
-  it('is none of the bindings of this project', () => {
+  it('excludes all the bindings of this project', () => {
     const bindings = config.rooms.flatMap(({ binding = [] }) => binding);
     expect(bindings).toContain('test/conformance/replication.ts');
     for (const path of bindings) expect(codeClosure(path).opaque, path).toBeUndefined();
   });
 
-  it('is not a package that was installed or patched anew: that is seen', () => {
+  it('excludes a reinstalled or patched package, because that changes the environment hash', () => {
     const seen = new Set([surroundings(toy.root)]);
     const names = [
       'node_modules/.package-lock.json',
@@ -190,7 +191,7 @@ describe('code of which nobody can know whether it changed', () => {
     expect(seen.size).toBe(7);
   });
 
-  it('is a package that is linked from elsewhere, not one that the lockfile holds', () => {
+  it('includes a linked package, but not one that is in the lockfile', () => {
     const packages = join(toy.root, 'node_modules');
     mkdirSync(join(packages, '@held/fast'), { recursive: true });
     mkdirSync(join(toy.root, 'packages/member'), { recursive: true });
@@ -200,7 +201,7 @@ describe('code of which nobody can know whether it changed', () => {
     expect(opaque("import { a } from 'member/deep.js';")).toContain('not in a lockfile');
   });
 
-  it('is code that runs and imports a package, through which it may reach a server', async () => {
+  it('includes a running binding that imports a package, which may contact a server', async () => {
     const running = `import { ask } from '@held/fast';
       export const b = { name: 'b', spec: 'specs/Register.tla', model: 'specs/MCRegister.cfg',
         start: () => ask, observe: () => ({}), actions: {} };`;

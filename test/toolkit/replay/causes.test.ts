@@ -1,4 +1,4 @@
-/** Failures of one bug are one cause. */
+/** Tests that failures from the same bug are grouped into one cause. */
 import { expect, it } from 'vitest';
 import { byCause, causesFirst } from '../../../conformance/replay/causes.ts';
 
@@ -7,7 +7,7 @@ const failure = (kind: string, action: string, steps: number, summary = kind) =>
   path: new Array<string>(steps).fill(''),
 });
 
-it('takes both directions of an action as one cause, the shortest first, and each error as another', () => {
+it('groups the forbidden and missing steps of an action, shortest first, and groups errors by message', () => {
   const [far, near] = [failure('forbidden', 'Grant', 3), failure('missing', 'Grant', 1)];
   const other = failure('missing', 'Ask', 2);
   const errors = ['Ask', 'Grant'].map((action) => failure('threw', action, 1, 'no holder'));

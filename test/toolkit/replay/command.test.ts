@@ -1,4 +1,4 @@
-/** `bisim replay` as the built command line runs it: modes, kept failures, exit codes, bad input. */
+/** Tests `bisim replay` through the built CLI: modes, saved failures, exit codes and bad input. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
@@ -45,7 +45,7 @@ const pure = toyFiles['test/register.ts'].replace(
   "spec: 'specs/Register.tla', model: 'specs/MCRegister.cfg',",
 );
 const code = toyFiles['src/register.ts'];
-/** An answer that loses the value, in code that has answered twice before. */
+/** A binding that refuses Apply after it has answered twice. */
 const tired = running.replace(
   'if (next === undefined) return false;',
   'if (next === undefined || (name === apply && s.answered > 1)) return false;',
@@ -69,7 +69,7 @@ beforeAll(async () => {
         "name(s.state, c); if (name === answer && s.state.call[c] === 'idle') { s.state = { ...s.state, value: 'none' }; return true; }",
       ),
   });
-  // A cache of its own would have the jar fetched once more.
+  // Without this, the separate cache would download the TLC jar again.
   if (hasJava) vi.stubEnv('TLA2TOOLS_JAR', (await presentJar()).path);
   vi.stubEnv('BISIM_CACHE', toy.cache);
 });
@@ -78,7 +78,7 @@ afterAll(() => {
   toy.remove();
 });
 
-/** In this process: a start of the command line costs more than most runs. */
+/** Replays in this process, because starting the CLI takes longer than most runs. */
 async function inProcess(path: string, options: ReplayBindingOptions = {}): Promise<ReplayReport> {
   const bound = await bindingFiles({ path, from: toy.root });
   const { report } = await replayBinding(bound, { from: toy.root, here: true, ...options });
@@ -93,7 +93,7 @@ async function replay(...args: string[]): Promise<CliResult & { report: ReplayRe
 }
 
 describe.skipIf(!hasJava)('bisim replay', () => {
-  it('runs every edge of pure code, and takes the same from the cache until the code changes', async () => {
+  it('replays every edge of pure code, and uses the cached result until the code changes', async () => {
     const first = await replay('test/register.ts');
     expect(first.report).toMatchObject({ verdict: 'ok', mode: 'edges', subject: 'pure' });
     expect(first.exitCode).toBe(0);
@@ -111,7 +111,7 @@ describe.skipIf(!hasJava)('bisim replay', () => {
   });
 
   for (const mode of ['tours', 'walk', 'simulate', 'simulation'] as const) {
-    it(`runs ${mode} of pure and of running code`, async () => {
+    it(`runs mode ${mode} on pure and on running code`, async () => {
       for (const binding of ['test/register.ts', 'test/running.ts']) {
         const report = await inProcess(binding, { mode, num: 5, steps: 300, depth: 40 });
         expect([report.verdict, report.reason]).toEqual(['ok', null]);
@@ -124,7 +124,7 @@ describe.skipIf(!hasJava)('bisim replay', () => {
     });
   }
 
-  it('splits tours into shards and threads that together take every edge', async () => {
+  it('splits tours into shards and threads that together cover every edge', async () => {
     const whole = (await replay('test/running.ts', '--mode', 'tours', '--parallel', '2')).report;
     expect(whole).toMatchObject({ verdict: 'ok', replayed: whole.edges });
     const bound = await bindingFiles({ path: 'test/running.ts', from: toy.root });
@@ -147,17 +147,18 @@ describe.skipIf(!hasJava)('bisim replay', () => {
   for (const [name, binding, kind] of [
     ['a lost update', 'test/lossy.ts', 'missing'],
     ['a missing guard', 'test/lax.ts', 'forbidden'],
-    ['a missing guard of running code', 'test/laxRunning.ts', 'forbidden'],
-    ['what shows after two answers alone', 'test/tired.ts', 'missing'],
+    ['a missing guard in running code', 'test/laxRunning.ts', 'forbidden'],
+    ['a bug that appears only after two answers', 'test/tired.ts', 'missing'],
   ] as const) {
-    it(`finds ${name}, and keeps a trace that fails alone in the same way`, async () => {
+    it(`finds ${name}, and saves a trace that reproduces the failure`, async () => {
       const found = await inProcess(binding, { save: `kept/${kind} 'of' ${name}` });
       expect(found.verdict).toBe('violation');
       const failure = found.failures.find((each) => each.kind === kind)!;
       expect(failure.saved).toMatch(/register-[0-9a-f]{12}\.itf\.json$/);
       expect(failure.repeat).toContain('--trace');
       expect(failure.enabled?.length).toBeGreaterThan(0);
-      // Where the code does what leads nowhere else, nothing differs.
+      // A forbidden step may leave the state unchanged, so only a missing step must have
+      // differences.
       if (kind === 'missing') expect(failure.differences.length).toBeGreaterThan(0);
       if (failure.kind === 'forbidden' && binding === 'test/lax.ts') {
         expect(failure.falseGuards).toEqual(['call[c] = "applied"']);
@@ -177,7 +178,7 @@ describe.skipIf(!hasJava)('bisim replay', () => {
   }
 
   it.each(['test/register.ts', 'test/running.ts'])(
-    'holds %s to the action of a step whose arguments do not fit',
+    'checks %s against the action of a step whose arguments do not match',
     async (binding) => {
       const state = (c1: string) => ({ value: 'none', call: { c1, c2: 'idle' } });
       const warnings: string[] = [];
@@ -206,7 +207,7 @@ describe.skipIf(!hasJava)('bisim replay', () => {
     },
   );
 
-  it('runs a kept trace by the command it prints, which fails in the same way', async () => {
+  it('reproduces a saved failure with the command that it prints', async () => {
     const found = await inProcess('test/lossy.ts', { save: 'printed' });
     const { kind, action, repeat } = found.failures[0]!;
     const [verb, ...words] = repeat
@@ -219,16 +220,16 @@ describe.skipIf(!hasJava)('bisim replay', () => {
     expect(again.report.failures[0]).toMatchObject({ kind, action });
   });
 
-  it('shrinks what fails late on a long walk', async () => {
+  it('shrinks a failure that occurs late in a long walk', async () => {
     const report = await inProcess('test/tired.ts', { mode: 'walk', depth: 200 });
     const [failure] = report.failures;
     expect(failure!.foundSteps).toBeGreaterThanOrEqual(failure!.steps!);
-    // Two whole calls, and the two steps to where the third is refused.
+    // Two complete calls of three steps each, then the third call's Invoke and its refused Apply.
     expect(failure!.steps).toBe(8);
     expect(failure!.path!.length).toBe(7);
   });
 
-  it('says for people what failed, what the model allows there, and how to see it again', async () => {
+  it('prints what failed, what the model allows there, and how to reproduce it', async () => {
     const { stdout, stderr, exitCode } = await toy.run(['replay', 'test/lossy.ts']);
     expect(exitCode).toBe(1);
     expect(stdout).toContain('the code\'s Apply("c1") reaches a state that the model\'s does not');
@@ -240,7 +241,7 @@ describe.skipIf(!hasJava)('bisim replay', () => {
     expect(stderr).not.toContain('VIOLATION');
   });
 
-  it('ends a subject that never answers, and code that never returns', async () => {
+  it('stops code that never answers or never returns, and reports uncaught errors', async () => {
     const hang = 'if (name === answer) return new Promise(() => {});';
     toy.write({
       'test/hang.ts': running.replace('const next =', `${hang} const next =`),
@@ -262,7 +263,7 @@ describe.skipIf(!hasJava)('bisim replay', () => {
     );
   });
 
-  it('refuses traces of nothing, of another spec, and files that are none', async () => {
+  it('rejects empty traces, traces of another spec, and files that are not traces', async () => {
     const state = '{"#meta":{"index":0},"x":1}';
     toy.write({
       'empty.itf.json': '',
@@ -286,22 +287,22 @@ describe.skipIf(!hasJava)('bisim replay', () => {
     ]);
   });
 
-  it('leaves nothing behind but what it was told to keep', () => {
+  it('leaves no files behind except the saved failures', () => {
     expect(readdirSync(toy.temporary)).toEqual([]);
     expect(readdirSync(join(toy.root, 'kept')).length).toBe(4);
   });
 });
 
-describe('bisim replay of bad input', () => {
+describe('bisim replay with bad input', () => {
   const wrong: readonly (readonly [string, readonly string[]])[] = [
     ['a missing file', ['test/none.ts']],
     ['a file without a binding', ['src/register.ts']],
-    ['a shard that is none', ['test/register.ts', '--shard', '3/2']],
+    ['a shard that is out of range', ['test/register.ts', '--shard', '3/2']],
     ['a trace in another mode', ['test/register.ts', '--mode', 'walk', '--trace', 'x']],
     ['a binding that throws', ['test/throws.ts']],
   ];
   for (const [name, args] of wrong) {
-    it(`ends with 2 on ${name}`, async () => {
+    it(`exits with 2 on ${name}`, async () => {
       toy.write({ 'test/throws.ts': "throw new Error('no');" });
       const { exitCode, stdout, stderr } = await commandHere(toy, ['replay', ...args]);
       expect([exitCode, stdout]).toEqual([2, '']);

@@ -1,4 +1,7 @@
-/** Running code that claims a disabled action is in violation even if its state does not change. */
+/**
+ * Tests that running code which reports taking a disabled action is a violation, even if its state
+ * does not change.
+ */
 import { describe, expect, it } from 'vitest';
 import { graphOf } from '../../../bench/modelGraph.ts';
 import { outcome } from '../../../conformance/binding/outcome.ts';

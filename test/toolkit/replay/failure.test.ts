@@ -1,4 +1,4 @@
-/** What a failure of replay tells: as text, as JSON, and how many are told. */
+/** Tests how replay failures are reported: as text, as JSON, and how many of them. */
 import { describe, expect, it } from 'vitest';
 import type { Binding } from '../../../conformance/binding/binding.ts';
 import { rowDifferences } from '../../../conformance/value/rowDifference.ts';
@@ -9,7 +9,7 @@ import { parameterNames, voting, votingGraph, type World } from './voting.ts';
 
 const options = { constants: {}, parameterNames, boundedLeaves: false };
 
-/** Forgets the promise with the vote. */
+/** A buggy binding whose Forget also resets the promise. */
 const forgetful = {
   ...voting,
   actions: {
@@ -24,7 +24,7 @@ const forgetful = {
 describe('a failure', () => {
   const result = replayGraph(votingGraph(), forgetful, options);
 
-  it('reads as a page of text', () => {
+  it('is formatted as readable text', () => {
     expect(result.failures[0]?.text).toMatchInlineSnapshot(`
       "forbidden: the code's Forget("a1") reaches a state that the model's does not
       path (2 steps):
@@ -48,7 +48,7 @@ describe('a failure', () => {
     expect(JSON.parse(JSON.stringify(result))).toEqual(result);
   });
 
-  it('is kept up to a limit, a few of each kind and action, and counted beyond', () => {
+  it('is retained up to a limit per kind and action, and only counted beyond that', () => {
     expect(result.failures.length).toBe(6);
     expect(result.failureCount).toBe(96);
     expect(result.failureCounts).toEqual([
@@ -59,7 +59,7 @@ describe('a failure', () => {
     expect(one).toMatchObject({ failureCount: 96, failures: [{ kind: 'forbidden' }] });
   });
 
-  it('ends the replay where it is told to', () => {
+  it('stops the replay once stopAfter is reached', () => {
     const stopped = replayGraph(votingGraph(), forgetful, { ...options, stopAfter: 1 });
     expect(stopped.failureCount).toBeLessThan(6);
     expect(stopped.verdict).toBe('violation');
@@ -75,7 +75,7 @@ describe('a difference', () => {
       [values.intern(model)],
     ).flatMap((each) => each.parts);
 
-  it('goes down into records, sequences and functions to the part that differs', () => {
+  it('descends into records, sequences and functions to the part that differs', () => {
     const code = { r1: [1, { bal: 1, cmd: 'a' }], r2: [] };
     const model = { r1: [1, { bal: 2, cmd: 'a' }], r2: [] };
     expect(parts(code, model)).toEqual([{ at: 'x.r1[2].bal', code: '1', model: '2' }]);
@@ -83,7 +83,7 @@ describe('a difference', () => {
     expect(parts(...functions)).toEqual([{ at: 'x[4]', code: '"a"', model: '"b"' }]);
   });
 
-  it('names what only one side has', () => {
+  it('lists the parts that only one side has', () => {
     expect(parts([1, 2], [1])).toEqual([{ at: 'x[2]', code: '2' }]);
     expect(parts({ a: 1 }, { a: 1, b: 2 })).toEqual([{ at: 'x.b', model: '2' }]);
     expect(parts(new Set([1, 2]), new Set([2, 3]))).toEqual([
@@ -92,7 +92,7 @@ describe('a difference', () => {
     ]);
   });
 
-  it('shows values of different kinds whole', () => {
+  it('shows values of different kinds in full', () => {
     expect(parts(new Set([1]), 1)).toEqual([{ at: 'x', code: '{1}', model: '1' }]);
   });
 });

@@ -1,4 +1,7 @@
-/** One call of a service that is two actions of the spec: a desk accepts a client, or refuses it. */
+/**
+ * Tests a single service call that implements two actions of the spec: a desk either accepts a
+ * client or refuses it.
+ */
 import { describe, expect, it } from 'vitest';
 import { graphOf } from '../../../bench/modelGraph.ts';
 import { outcome } from '../../../conformance/binding/outcome.ts';
@@ -11,7 +14,7 @@ const clients = ['ann', 'bob'];
 const nobody = 'nobody';
 const each = (action: string) => clients.map((c) => ({ action, args: [c] }));
 
-/** Refusals are counted, so that a refusal is a step; they begin again after the third. */
+/** Refusals are counted modulo 3, so that each refusal changes the state. */
 const graph = graphOf({
   initial: [{ client: nobody, refused: 0 }],
   labels: [...each('Accept'), ...each('Refuse'), { action: 'Leave', args: [] }],
@@ -26,7 +29,7 @@ const graph = graphOf({
 class Desk {
   client = nobody;
   refused = 0;
-  /** Planted: whoever asks is taken. */
+  /** A seeded bug: the desk accepts every client. */
   isGreedy = false;
 
   async request(c: string): Promise<boolean> {
@@ -59,10 +62,10 @@ const given = { constants: {}, parameterNames: { Accept: ['c'], Refuse: ['c'], L
 
 describe('two outcomes of one call', () => {
   it.each([
-    ['as it is bound', (binding: RunningBinding<Desk>) => binding],
-    // As each thread of the command line is given it.
-    ['as it is noted', (binding: RunningBinding<Desk>) => withActivity(binding, activityCells())],
-  ])('are each the action that the call came to, %s', async (_how, bound) => {
+    ['with the plain binding', (binding: RunningBinding<Desk>) => binding],
+    // The CLI's worker threads wrap the binding like this.
+    ['with activity tracking', (binding: RunningBinding<Desk>) => withActivity(binding, activityCells())],
+  ])('each count as the action that the call reported, %s', async (_how, bound) => {
     const binding = bound(desk(() => new Desk()));
     const paths = edgeTours(graph, { maxLength: 20 });
     const result = await replayRunning(graph, binding, { ...given, paths });
@@ -72,7 +75,7 @@ describe('two outcomes of one call', () => {
     expect(walked.verdict).toBe('ok');
   });
 
-  it('fail where the model does not allow the one that came', async () => {
+  it('fail if the model does not allow the reported one', async () => {
     const binding = desk(() => Object.assign(new Desk(), { isGreedy: true }));
     const paths = edgeTours(graph, { maxLength: 20 });
     const { failed } = await replayRunning(graph, binding, { ...given, paths });

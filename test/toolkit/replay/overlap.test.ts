@@ -1,4 +1,7 @@
-/** Overlapping calls: races are found, shrunk and repeated, and correct code raises no alarm. */
+/**
+ * Tests overlapping calls: races are found, shrunk and reproduced, and correct code raises no
+ * alarm.
+ */
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { setImmediate as turn } from 'node:timers/promises';
@@ -256,7 +259,7 @@ describe('a counter', () => {
     expect(result).toMatchObject({ verdict: 'ok', paths: 0 });
   });
 
-  it('repeats a race that depends on the schedule, from its seed', async () => {
+  it('reproduces a race that depends on the schedule from its seed', async () => {
     const binding = counter(
       async (s) => {
         const store = s.runtime.interleave({
@@ -286,7 +289,7 @@ describe('a counter', () => {
     expect((await failureOf(model, binding)).overlap?.gap).toMatch(/event-loop turn/);
   });
 
-  it('finds damage that only a later step shows', async () => {
+  it('finds corruption that only a later step reveals', async () => {
     const binding = counter(async (s) => {
       if (s.busy < 0) return false;
       const wasBusy = s.busy;
@@ -348,7 +351,7 @@ describe('a ticket', () => {
       next: ({ used }) => (used === true ? [] : [{ used: true }]),
     }),
   });
-  /** Checks, awaits, acts and returns nothing. */
+  /** Creates an action that checks, awaits, acts and returns nothing. */
   const use = () => async (s: { used: boolean }) => {
     if (s.used) return false;
     await turn();

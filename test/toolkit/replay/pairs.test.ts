@@ -1,10 +1,13 @@
-/** Replay of code whose state holds more than the model's: bugs that depend on the path. */
+/** Tests replay of code that has more state than the model, where a bug can depend on the path. */
 import { describe, expect, it } from 'vitest';
 import type { Binding } from '../../../conformance/binding/binding.ts';
 import { replayGraph } from '../../../conformance/replay/library.ts';
 import { graphOf, labelsOf } from '../../../bench/modelGraph.ts';
 
-/** A light with two switches: the model knows whether it is on, the code also who switched last. */
+/**
+ * A light with two switches. The model knows only whether it is on; the code also remembers which
+ * switch was pressed last.
+ */
 const graph = graphOf({
   initial: [{ on: false }],
   labels: labelsOf('Press', ['left', 'right']),
@@ -17,7 +20,7 @@ interface Light {
   readonly presses?: number;
 }
 
-/** Two presses of one switch in a row do nothing: `last` is what the code must not look at. */
+/** A bug that depends on `last`: the right switch cannot turn the light off if it turned it on. */
 const stuck: Binding<Light> = {
   name: 'light',
   spec: 'Light.tla',
@@ -35,7 +38,7 @@ const right: Binding<Light> = {
 const options = { constants: {}, parameterNames: { Press: ['side'] }, boundedLeaves: false };
 
 describe('pairs of a model state and a code state', () => {
-  it('find a bug that depends on the path, which one code state a node does not show', () => {
+  it('find a path-dependent bug that one code state per node would miss', () => {
     const decode = ({ on }: { on: boolean }) => ({ on, last: 'left' });
     expect(replayGraph(graph, { ...stuck, decode }, options).verdict).toBe('ok');
     const found = replayGraph(graph, stuck, options);
@@ -44,12 +47,12 @@ describe('pairs of a model state and a code state', () => {
     expect(found.replayed).toBe(found.edges);
   });
 
-  it('are each explored once, for right code', () => {
+  it('are each explored once for correct code', () => {
     const result = replayGraph(graph, right, options);
     expect(result).toMatchObject({ verdict: 'ok', nodes: 2, edges: 4, replayed: 4, pairs: 4 });
   });
 
-  it('give no verdict where there are more of them than may be explored', () => {
+  it('give no verdict if their number exceeds the limit', () => {
     const counting: Binding<Light> = {
       ...right,
       actions: {
@@ -67,7 +70,7 @@ describe('pairs of a model state and a code state', () => {
     expect(replayGraph(graph, keyed, { ...options, pairsMax: 100 }).verdict).toBe('ok');
   });
 
-  it('need a key where the code state cannot be serialized', () => {
+  it('need a key if the code state cannot be serialized', () => {
     const odd: Binding<Light & { f: () => void }> = {
       ...(right as unknown as Binding<Light & { f: () => void }>),
       init: () => ({ on: false, last: 'left', f: () => undefined }),
@@ -77,7 +80,7 @@ describe('pairs of a model state and a code state', () => {
     );
   });
 
-  it('show the choices on the way to a failure', () => {
+  it('show the choices on the path to a failure', () => {
     const chooses: Binding<Light> = {
       ...stuck,
       choices: { Press: () => ['firm'] },

@@ -1,4 +1,7 @@
-/** Replay of a toy protocol: right code passes, and each planted bug is caught for what it is. */
+/**
+ * Tests replay on a toy protocol: correct code passes, and each seeded bug is caught with the right
+ * kind of failure.
+ */
 import { describe, expect, it } from 'vitest';
 import type { StateGraph } from '../../../conformance/graph/graph.ts';
 import type { Binding } from '../../../conformance/binding/binding.ts';
@@ -38,8 +41,8 @@ const kinds = (result: ReturnType<typeof planted>) =>
     action === undefined ? kind : `${kind} ${action}`,
   );
 
-describe('replay of right code', () => {
-  it('takes every edge and says so per action and per label', () => {
+describe('replay of correct code', () => {
+  it('covers every edge, and reports coverage per action and per label', () => {
     const result = replayGraph(votingGraph(), voting, options);
     expect(result).toMatchObject({
       verdict: 'ok',
@@ -62,8 +65,8 @@ describe('replay of right code', () => {
     expect(result).toMatchObject({ uncovered: [], failures: [], failureCount: 0 });
   });
 
-  // A share without a state of its own has checked nothing, whatever the others did.
-  it('counts the states of each share once, and none where a share has none', () => {
+  // A shard that gets no state has checked nothing, whatever the other shards did.
+  it('counts each state in exactly one shard, and none in an empty shard', () => {
     const shares = [0, 1, 2].map((index) => ({ index, count: 3 }));
     const run = (shard: { index: number; count: number }) =>
       replayGraph(votingGraph(), voting, { ...options, shard });
@@ -76,7 +79,7 @@ describe('replay of right code', () => {
     expect(coverage.uncoveredLabels(2)).toHaveLength(2);
   });
 
-  it('takes every edge by pairs too, with a key or without', () => {
+  it('also covers every edge by pairs, with or without a key', () => {
     const { decode: _, ...binding } = voting;
     const keyed = { ...binding, key: (s: World) => JSON.stringify(s) };
     for (const subject of [binding, keyed]) {
@@ -86,19 +89,19 @@ describe('replay of right code', () => {
     }
   });
 
-  it('may offer one result twice, and several results of one call', () => {
+  it('accepts a duplicate result, and several results from one call', () => {
     const twice = { choices: { Vote: (s: World) => [...s.msgs, ...s.msgs] } };
     expect(planted({}, twice).verdict).toBe('ok');
-    const all = (s: World, { a }: { a: string }) =>
+    const allVotes = (s: World, { a }: { a: string }) =>
       s.msgs
         .filter((m) => m.bal > s.acceptors[a]!.promised)
         .map((m) =>
           withAcceptor(s, a, { promised: m.bal, votes: [...s.acceptors[a]!.votes, m.bal] }),
         );
-    expect(planted({ Vote: all }, { choices: {} }).verdict).toBe('ok');
+    expect(planted({ Vote: allVotes }, { choices: {} }).verdict).toBe('ok');
   });
 
-  it('may lack variables of the spec that it names as hidden', () => {
+  it('accepts a view that omits variables which are declared hidden', () => {
     const { msgs: _, ...seen } = voting.view(voting.init({}) as World);
     expect(Object.keys(seen)).toEqual(['promised', 'votes']);
     const view = (s: World) => {
@@ -109,8 +112,8 @@ describe('replay of right code', () => {
   });
 });
 
-describe('replay of code with a planted bug', () => {
-  it('catches a wrong successor, from both sides, and shows the part that differs', () => {
+describe('replay of code with a seeded bug', () => {
+  it('reports a wrong successor as both forbidden and missing, and shows the part that differs', () => {
     const result = planted({
       Vote: (s, { a }: { a: string }, m: Proposal) =>
         m.bal <= s.acceptors[a]!.promised
@@ -137,7 +140,7 @@ describe('replay of code with a planted bug', () => {
     ]);
   });
 
-  it('catches a missing guard as a step the model forbids', () => {
+  it('reports a missing guard as a forbidden step', () => {
     const result = planted({
       Propose: (s, { b }: { b: number }) => ({
         ...s,
@@ -149,7 +152,7 @@ describe('replay of code with a planted bug', () => {
     expect(result.replayed).toBe(result.edges);
   });
 
-  it('catches a guard that is too strong as a step that is missing, by a shortest path', () => {
+  it('reports a guard that is too strong as a missing step, with a shortest path', () => {
     const result = planted({
       Vote: (s, { a }: { a: string }, m: Proposal) =>
         m.bal === s.acceptors[a]!.promised + 1
@@ -162,7 +165,7 @@ describe('replay of code with a planted bug', () => {
     expect(result.uncovered[0]).toMatchObject({ label: 'Vote("a1")' });
   });
 
-  it('catches two acceptors swapped, and names the step it was taken for', () => {
+  it('catches swapped acceptors, and names the model step that the result matches', () => {
     const other = { a1: 'a2', a2: 'a1' } as Record<string, string>;
     const result = planted({
       Vote: (s, { a }: { a: string }, m: Proposal) =>
@@ -172,7 +175,7 @@ describe('replay of code with a planted bug', () => {
     expect(result.failures[0]?.alike).toEqual(['Vote("a2")']);
   });
 
-  it('catches a step with arguments the graph never shows', () => {
+  it('catches a step whose label is on no edge of the graph', () => {
     const labels = [...votingModel.labels, ...labelsOf('Crash', acceptors)];
     const names = { ...parameterNames, Crash: ['a'] };
     const crash = (s: World, { a }: { a: string }) =>
@@ -186,7 +189,7 @@ describe('replay of code with a planted bug', () => {
     expect(result.perAction).toContainEqual({ action: 'Crash', edges: 0, replayed: 0 });
   });
 
-  it('catches code that does nothing where the model stutters, and the reverse', () => {
+  it('catches code that stutters where the model moves, and code that is disabled where the model stutters', () => {
     const stutter = {
       ...votingModel,
       next: (state: Model, label: (typeof votingModel.labels)[number]) =>
@@ -202,7 +205,7 @@ describe('replay of code with a planted bug', () => {
     expect(kinds(replayGraph(graphOf(stutter), never, options))).toEqual(['missing Forget']);
   });
 
-  it('catches wrong initial states, in both directions', () => {
+  it('catches both extra and missing initial states', () => {
     const start = voting.init({}) as World;
     const voted = withAcceptor(start, 'a1', { promised: 1 });
     expect(planted({}, { init: () => [start, voted] }).failures[0]).toMatchObject({
@@ -216,7 +219,7 @@ describe('replay of code with a planted bug', () => {
     expect(planted({}, { init: () => voted }, { pairs: true }).verdict).toBe('violation');
   });
 
-  it('catches a decode that loses something, and a view that is no TLA+ value', () => {
+  it('catches a lossy decode, and a view that is not a TLA+ value', () => {
     const lossy = { decode: (m: Model) => ({ ...voting.decode!(m, {}), msgs: [] }) };
     expect(planted({}, lossy).failures[0]).toMatchObject({
       kind: 'view',
@@ -228,7 +231,7 @@ describe('replay of code with a planted bug', () => {
     );
   });
 
-  it('catches every edge taken out of the graph, and every edge led elsewhere', () => {
+  it('catches the removal or redirection of any single edge of the graph', () => {
     const graph = votingGraph();
     for (let edge = 0; edge < graph.edgeCount; edge += 1) {
       const label = graph.labels[graph.edgeLabel[edge]!]!.action;
@@ -266,11 +269,11 @@ describe('bounds', () => {
     expect(pairs).toMatchObject({ verdict: 'ok', leaves: result.leaves });
   });
 
-  it('takes a node without edges for a dead end where the cfg has no bound', () => {
+  it('treats a node without edges as a dead end if the cfg has no bound', () => {
     expect(kinds(replayGraph(bounded, voting, options))).toContain('forbidden Vote');
   });
 
-  it('still compares the states on the bound', () => {
+  it('still compares the states at the bound', () => {
     const result = replayGraph(
       bounded,
       { ...voting, decode: (m) => ({ ...voting.decode!(m, {}), msgs: [] }) },

@@ -1,4 +1,7 @@
-/** Replay of code that throws, writes to its input or is not deterministic; bindings refused. */
+/**
+ * Tests replay of code that throws, mutates its input or is nondeterministic, and the rejection of
+ * invalid bindings.
+ */
 import { describe, expect, it } from 'vitest';
 import type { Binding } from '../../../conformance/binding/binding.ts';
 import { replayGraph } from '../../../conformance/replay/library.ts';
@@ -34,7 +37,7 @@ const kinds = (result: ReturnType<typeof planted>) =>
   );
 
 describe('replay of code that breaks the rules', () => {
-  it('reports an action that throws, with its path, and goes on', () => {
+  it('reports an action that throws, with its path, and continues', () => {
     const result = planted({
       Forget: (s, { a }: { a: string }) => {
         if (s.acceptors[a]!.promised === 2) throw new RangeError('no such ballot');
@@ -50,7 +53,7 @@ describe('replay of code that breaks the rules', () => {
     expect(result.perAction).toContainEqual({ action: 'Vote', edges: 60, replayed: 60 });
   });
 
-  it('reports what else of the binding throws', () => {
+  it('reports an exception from any other function of the binding', () => {
     const fails = () => {
       throw new Error('broken');
     };
@@ -66,7 +69,7 @@ describe('replay of code that breaks the rules', () => {
     expect(planted({}, { key: fails }, { pairs: true }).failures[0]?.summary).toContain('key of');
   });
 
-  it('notices an action that changes the state it was given', () => {
+  it('detects an action that mutates its input state', () => {
     const push = planted({
       Propose: (s, { b }: { b: number }) => {
         if (s.msgs.some((m) => m.bal === b)) return undefined;
@@ -84,14 +87,14 @@ describe('replay of code that breaks the rules', () => {
     expect(kinds(assign)).toContain('mutated Forget');
   });
 
-  it('notices changed Sets, values of the model, and typed arrays, in decoded states and by pairs', () => {
+  it('detects mutated Sets, model values and typed arrays, both with decoded states and with pairs', () => {
     type Odd = World & { readonly seen: Set<number>; readonly bytes: Uint8Array };
     const odd = (change: (s: Odd, m: { votes?: unknown }) => void): Binding<Odd> => {
-      const wide = (s: World): Odd => ({ ...s, seen: new Set([1]), bytes: new Uint8Array(2) });
+      const extend = (s: World): Odd => ({ ...s, seen: new Set([1]), bytes: new Uint8Array(2) });
       return {
         ...(voting as unknown as Binding<Odd>),
-        init: () => wide(voting.init({}) as World),
-        decode: (m) => wide(voting.decode!(m, {})),
+        init: () => extend(voting.init({}) as World),
+        decode: (m) => extend(voting.decode!(m, {})),
         actions: {
           ...voting.actions,
           Forget: (s: Odd, { a }: { a: string }) => {
@@ -133,7 +136,7 @@ describe('replay of code that breaks the rules', () => {
     expect(kinds(model)).toEqual(['mutated']);
   });
 
-  it('notices results that depend on more than state and arguments', () => {
+  it('detects results that depend on more than the state and the arguments', () => {
     let calls = 0;
     const result = planted({
       Propose: (s, { b }: { b: number }) => {
@@ -150,18 +153,18 @@ describe('a graph or binding that cannot be replayed', () => {
     replayGraph(votingGraph(), { ...voting, ...rest }, options);
   const { Forget: _, ...fewer } = voting.actions;
 
-  it('is refused where actions are missing or unknown, with both lists', () => {
+  it('is rejected if actions are missing or unknown, with both lists', () => {
     expect(refused({ actions: fewer })).toThrow(
       /lacks Forget. The spec has: Forget, Propose, Vote. The binding has: Propose, Vote./,
     );
-    const more = { ...voting.actions, Fly: () => undefined };
-    expect(refused({ actions: more })).toThrow(expect.objectContaining({ code: 'unknown-action' }));
+    const extraActions = { ...voting.actions, Fly: () => undefined };
+    expect(refused({ actions: extraActions })).toThrow(expect.objectContaining({ code: 'unknown-action' }));
     expect(refused({ choices: { Fly: () => [] } })).toThrow(
       expect.objectContaining({ code: 'unknown-choices' }),
     );
   });
 
-  it('is refused where its view lacks variables or has others', () => {
+  it('is rejected if its view has missing or extra variables', () => {
     const view = (s: World) => {
       const { msgs: __, ...rest } = voting.view(s);
       return rest;
@@ -174,14 +177,14 @@ describe('a graph or binding that cannot be replayed', () => {
     );
   });
 
-  it('is refused where parameter names do not fit the labels', () => {
+  it('is rejected if parameter names do not match the labels', () => {
     const wrong = { ...options, parameterNames: { ...parameterNames, Vote: [] } };
     expect(() => replayGraph(votingGraph(), voting, wrong)).toThrow(
       expect.objectContaining({ code: 'parameters', name: 'BindingError' }),
     );
   });
 
-  it('fails where there is nothing to replay', () => {
+  it('fails if there is nothing to replay', () => {
     const graph = votingGraph();
     const edges = new Int32Array(0);
     const noEdges = {

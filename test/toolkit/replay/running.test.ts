@@ -1,4 +1,7 @@
-/** Replay on subjects that run: every edge by paths from the start, each planted bug caught. */
+/**
+ * Tests replay of running code: paths from an initial state cover every edge, and each seeded bug
+ * is caught.
+ */
 import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { coverTours } from '../../../conformance/graph/coverTours.ts';
@@ -26,13 +29,13 @@ async function firstFailure(binding: VotingSubject, more: Partial<RunnerOptions>
   return result.failed[0]!.failure;
 }
 
-/** A server with one method replaced. */
+/** Returns a factory of servers in which the given methods or fields are replaced. */
 function withBug(methods: Partial<VotingServer>): () => VotingServer {
   return () => Object.assign(new VotingServer(), methods);
 }
 
-describe('a running subject that is right', () => {
-  it('takes every edge, and each subject is stopped once', async () => {
+describe('a correct running subject', () => {
+  it('covers every edge, and is stopped exactly once', async () => {
     const made: VotingServer[] = [];
     const result = await replay(
       runningVoting(() => {
@@ -48,7 +51,7 @@ describe('a running subject that is right', () => {
     expect(made.every(({ stopped }) => stopped === 1)).toBe(true);
   });
 
-  it('reaches every state by tours of states, and every pair of edges by tours of paths', async () => {
+  it('reaches every state with state tours, and every pair of edges with path tours', async () => {
     const states = [...coverTours(graph, { coverage: 'state' })];
     const reached = new Set(
       states.flatMap(({ start, edges }) => [start, ...[...edges].map((e) => graph.edgeTarget[e]!)]),
@@ -68,7 +71,7 @@ describe('a running subject that is right', () => {
     expect(result.verdict).toBe('ok');
   });
 
-  it('is not mistaken for another when many answer out of order', async () => {
+  it('is not confused with another when many subjects answer out of order', async () => {
     const waiting: (() => void)[] = [];
     const answerLastFirst = async (): Promise<void> => {
       await new Promise<void>((answer) => {
@@ -90,7 +93,7 @@ describe('a running subject that is right', () => {
     expect(result.coverage.replayed).toBe(graph.edgeCount);
   });
 
-  it('runs without an action that it ignores, whose edges count as uncovered', async () => {
+  it('runs without an ignored action, whose edges count as uncovered', async () => {
     const { actions } = runningVoting();
     const { Forget: _, ...rest } = actions;
     const binding = runningVoting(undefined, { actions: rest, ignored: ['Forget'] });
@@ -105,8 +108,8 @@ describe('a running subject that is right', () => {
   });
 });
 
-describe('a running subject that is wrong', () => {
-  it('fails where it lost an update, with the difference', async () => {
+describe('a buggy running subject', () => {
+  it('fails with the difference if it loses an update', async () => {
     const forget = async function (this: VotingServer, a: string): Promise<boolean> {
       return Promise.resolve(this.votes[a]!.length > 0);
     };
@@ -116,7 +119,7 @@ describe('a running subject that is wrong', () => {
     expect(failure.text).toContain('the model allows there');
   });
 
-  it('fails where it swaps its arguments', async () => {
+  it('fails if it swaps its arguments', async () => {
     const { actions } = runningVoting();
     const swapped = { a1: 'a2', a2: 'a1' } as Record<string, string>;
     const binding = runningVoting(undefined, {
@@ -128,14 +131,14 @@ describe('a running subject that is wrong', () => {
     expect(await firstFailure(binding)).toMatchObject({ kind: 'forbidden', action: 'Vote' });
   });
 
-  it('fails where it refuses what the model does, and says what it refused', async () => {
+  it('fails if it refuses a step of the model, and reports what it refused', async () => {
     const propose = (): Promise<boolean> => Promise.resolve(false);
     const failure = await firstFailure(runningVoting(withBug({ propose })));
     expect(failure).toMatchObject({ kind: 'missing', action: 'Propose', refused: ['Propose(1)'] });
     expect(failure.text).toContain('the code refused there: Propose(1)');
   });
 
-  it('fails where a guard is missing, though no path of the model goes there', async () => {
+  it('fails if a guard is missing, although no path of the model tests it', async () => {
     const propose = async function (this: VotingServer, b: number): Promise<boolean> {
       this.msgs.push({ type: 'propose', bal: b });
       if (this.msgs.filter(({ bal }) => bal === b).length > 1) this.promised['a1'] = 0;
@@ -147,7 +150,7 @@ describe('a running subject that is wrong', () => {
     expect((await replay(binding, { offers: false })).verdict).toBe('ok');
   });
 
-  it('fails where it refuses and changes all the same', async () => {
+  it('fails if it refuses a step but still changes its state', async () => {
     const forget = async function (this: VotingServer, a: string): Promise<boolean> {
       this.promised[a] = Math.max(this.promised[a]!, this.votes[a]!.length === 0 ? 2 : 0);
       const had = this.votes[a]!.length > 0;
@@ -158,7 +161,7 @@ describe('a running subject that is wrong', () => {
     expect(failure).toMatchObject({ kind: 'mutated', action: 'Forget' });
   });
 
-  it('fails on a path alone: what it hides is in no state of the model', async () => {
+  it('fails only on some paths if the bug depends on state that the model lacks', async () => {
     class Tired extends VotingServer {
       forgotten = 0;
       override async forget(a: string): Promise<boolean> {
@@ -189,7 +192,7 @@ describe('a running subject that is wrong', () => {
     ).toBe('ok');
   });
 
-  it('fails where it never answers, and the others go on', async () => {
+  it('fails if it never answers, while the other subjects continue', async () => {
     const hang = (): Promise<boolean> => new Promise(() => undefined);
     const vote = async function (this: VotingServer, a: string, m: Proposal): Promise<boolean> {
       return a === 'a2' && m.bal === 2 ? hang() : VotingServer.prototype.vote.call(this, a, m);
@@ -206,7 +209,7 @@ describe('a running subject that is wrong', () => {
     expect(stopped.length).toBeGreaterThanOrEqual(result.paths);
   });
 
-  it('fails where its answer comes too late, and is stopped where its start did', async () => {
+  it('fails if its start times out, and is stopped when that start completes', async () => {
     const stopped: VotingServer[] = [];
     const late = new VotingServer();
     let answer: (server: VotingServer) => void = () => undefined;
@@ -223,7 +226,7 @@ describe('a running subject that is wrong', () => {
     expect(stopped).toEqual([late]);
   });
 
-  it('fails where anything of it throws', async () => {
+  it('fails if any function of its binding throws', async () => {
     const broken = (): never => {
       throw new Error('broken');
     };
@@ -242,14 +245,14 @@ describe('a running subject that is wrong', () => {
     expect(await firstFailure(vote)).toMatchObject({ kind: 'threw', action: 'Vote' });
   });
 
-  it('fails where it starts elsewhere, or shows what is no value', async () => {
+  it('fails if it starts in the wrong state, or its view is not a TLA+ value', async () => {
     const elsewhere = withBug({ promised: { a1: 1, a2: 0 } });
     expect(await firstFailure(runningVoting(elsewhere))).toMatchObject({ kind: 'init' });
     const half = withBug({ promised: { a1: 0.5, a2: 0 } });
     expect(await firstFailure(runningVoting(half))).toMatchObject({ kind: 'view' });
   });
 
-  it('fails where there is no path at all, and is undecided where the run was ended', async () => {
+  it('fails if there are no paths, and is undecided if the run was aborted', async () => {
     const none = await replayRunning(graph, runningVoting(), { ...given, paths: [] });
     expect(none.failed[0]!.failure).toMatchObject({ kind: 'empty' });
     const ending = new AbortController();
@@ -263,7 +266,7 @@ describe('a running subject that is wrong', () => {
     expect(ended).toMatchObject({ verdict: 'unknown' });
   });
 
-  it('is refused where the binding does not fit the spec', async () => {
+  it('is rejected if the binding does not match the spec', async () => {
     const { Forget: _, ...actions } = runningVoting().actions;
     const refused = { code: 'missing-action' };
     await expect(replay(runningVoting(undefined, { actions }))).rejects.toMatchObject(refused);
@@ -287,14 +290,14 @@ describe('hidden variables', () => {
     },
   };
 
-  it('leave several model states possible, and right code is accepted', async () => {
+  it('leave several model states possible, and correct code is accepted', async () => {
     const result = await replay(runningVoting(undefined, partial));
     expect(result.failed.map(({ failure }) => failure.text)).toEqual([]);
     expect(result.verdict).toBe('ok');
     expect(result.coverage.replayed).toBeGreaterThan(graph.edgeCount / 2);
   });
 
-  it('do not hide a bug that shows elsewhere', async () => {
+  it('do not mask a bug that shows in another variable', async () => {
     const forget = async function (this: VotingServer, a: string): Promise<boolean> {
       if (this.votes[a]!.length === 0) return Promise.resolve(false);
       this.votes[a] = this.votes[a]!.length === 2 ? [1] : [];
@@ -305,11 +308,11 @@ describe('hidden variables', () => {
   });
 });
 
-describe('walks in lock-step', () => {
+describe('walks in lockstep', () => {
   const walk = (binding: VotingSubject, more: object = {}) =>
     walkRunning(graph, binding, { ...given, seed: 1, steps: 2_000, depth: 60, ...more });
 
-  it('take nearly every edge of right code, and the same ones for the same seed', async () => {
+  it('cover nearly every edge of correct code, deterministically for a seed', async () => {
     const [one, same, other] = [
       await walk(runningVoting()),
       await walk(runningVoting()),
@@ -344,14 +347,14 @@ describe('walks in lock-step', () => {
   });
 });
 
-describe('traces alone', () => {
+describe('replay of traces', () => {
   const traces = () => [...tours()].slice(0, 20).map((path) => traceOf(graph, path));
   const follow = (binding: CodeBinding, some: readonly Trace[]) => {
     const driver = driverFor(graph, binding, { ...given, labels: graph.labels });
     return runPaths(driver, given, some, (trace) => driver.followTrace(trace));
   };
 
-  it('run on right code, also without labels, and fail on wrong code', async () => {
+  it('passes correct code, even without labels, and fails buggy code', async () => {
     const bare = traces().map((trace) => ({ ...trace, labels: trace.labels.map(() => undefined) }));
     for (const each of [traces(), bare]) {
       const result = await follow(runningVoting(), each);
@@ -364,7 +367,7 @@ describe('traces alone', () => {
     expect(result.failed[0]!.failure).toMatchObject({ kind: 'missing', action: 'Propose' });
   });
 
-  it('fail where there is no state', async () => {
+  it('fails if a trace has no states', async () => {
     const [first] = traces();
     const empty = { ...first!, length: 0, states: new Int32Array(0), labels: [] };
     const result = await follow(runningVoting(), [empty]);

@@ -1,4 +1,6 @@
-/** Running bindings in a project of their own: subjects, phases, refinement and misbehaving code. */
+/**
+ * Tests running bindings in a separate project: subjects, phases, refinement and misbehaving code.
+ */
 import { symlinkSync, mkdirSync } from 'node:fs';
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
@@ -93,7 +95,7 @@ describe.skipIf(!hasJava)('a running binding', { timeout: 120_000 }, () => {
   it.each([
     [undefined, 1],
     [3, 3],
-  ])('with subjects %s has %i alive at once, and is closed once', async (subjects, expected) => {
+  ])('with subjects set to %s has %i alive at once, and is closed once', async (subjects, expected) => {
     let [alive, most, closes] = [0, 0, 0];
     const report = await replay({
       ...(subjects !== undefined && { subjects }),
@@ -107,7 +109,7 @@ describe.skipIf(!hasJava)('a running binding', { timeout: 120_000 }, () => {
     expect([report.verdict, most, alive, closes]).toEqual(['ok', expected, 0, 1]);
   });
 
-  it('may choose among the results of the model only if it refines it', async () => {
+  it('may choose among the results of the model only if it declares that it refines it', async () => {
     expect(await replay({}, { mode: 'tours' })).toMatchObject({
       verdict: 'ok',
       replayed: 6,
@@ -116,7 +118,7 @@ describe.skipIf(!hasJava)('a running binding', { timeout: 120_000 }, () => {
     expect((await replay({ refines: false })).failures[0]?.kind).toBe('missing');
   });
 
-  it('that refines still fails for a forbidden step, a changing refusal, or no step', async () => {
+  it('that refines still fails for a forbidden step, a refusal that changes state, or no step at all', async () => {
     const kindOf = async (seat: (hall: Hall) => unknown): Promise<string | undefined> =>
       (await replay(withSeat(seat), { mode: 'tours' })).failures[0]?.kind;
     expect(await kindOf(({ taken }) => void taken.add(taken.size + 1))).toBe('forbidden');
@@ -124,11 +126,11 @@ describe.skipIf(!hasJava)('a running binding', { timeout: 120_000 }, () => {
     expect(await kindOf(() => false)).toBe('empty');
   });
 
-  it('that refines is not held to simulated behaviours, which it need not follow', async () => {
+  it('that refines cannot be checked against simulated behaviours, which it need not follow', async () => {
     await expect(replay({}, { mode: 'simulation' })).rejects.toThrow('refines its spec');
   });
 
-  it('repeats a failure with the seed of its runtime, and with its trace', async () => {
+  it('reproduces a failure with the seed of its runtime, and with its trace', async () => {
     const seeded = { ...withSeat(({ taken }) => void taken.add(9)), deterministic: true };
     const [found] = (await replay(seeded, { seed: 7, save: 'saved', from: toy.root })).failures;
     const [again] = (await replay(seeded, { seed: 7, traces: [found!.saved!] })).failures;
@@ -150,7 +152,7 @@ describe.skipIf(!hasJava)('a running binding', { timeout: 120_000 }, () => {
     expect(exitCode).toBe(0);
   });
 
-  it('is walked by verify for the steps that models.json gives', async () => {
+  it('is walked by verify for the number of steps in models.json', async () => {
     const row = { model: 'Seats', cfg: 'Seats.cfg', mode: 'check', replay: true };
     const exitCodes = [];
     const tires = 'if ((seated += 1) > 300) s.taken.add(9);';

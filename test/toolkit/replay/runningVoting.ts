@@ -1,4 +1,4 @@
-/** The voting protocol as code that runs: a server object behind promises, and its binding. */
+/** The voting protocol as running code: an asynchronous server object and its binding. */
 import { setImmediate } from 'node:timers/promises';
 import {
   defineRunningBinding,
@@ -6,7 +6,7 @@ import {
 } from '../../../conformance/binding/runningBinding.ts';
 import { acceptors, type Proposal } from './voting.ts';
 
-/** What tests plant bugs in: each method may be replaced. */
+/** Tests seed bugs by replacing the methods of this server. */
 export class VotingServer {
   msgs: Proposal[] = [];
   promised: Record<string, number> = { a1: 0, a2: 0 };
@@ -38,7 +38,7 @@ export class VotingServer {
 
 export type VotingSubject = RunningBinding<VotingServer>;
 
-/** The binding of a server class, or of what else makes servers. */
+/** A running binding for the servers that `make` creates. */
 export function runningVoting(
   make: () => VotingServer = () => new VotingServer(),
   change: Partial<VotingSubject> = {},

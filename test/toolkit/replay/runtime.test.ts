@@ -1,4 +1,4 @@
-/** The deterministic runtime on its own: time, randomness, scheduling and the network. */
+/** Tests the deterministic runtime in isolation: time, randomness, scheduling and the network. */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import crypto from 'node:crypto';
 import { readFile } from 'node:fs/promises';
@@ -108,7 +108,7 @@ describe('virtual time', () => {
     await expect(inside((runtime) => runtime.advance(-1))).rejects.toThrow('non-negative');
   });
 
-  it('settles although the subject polls for ever, and stops the polling', async () => {
+  it('settles although the subject polls forever, and stops the polling', async () => {
     let polls = 0;
     const poll = (): void => {
       polls += 1;

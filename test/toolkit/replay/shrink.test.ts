@@ -1,4 +1,7 @@
-/** Failing cases, shrunk: past the state they were found in, told once, and honest about chance. */
+/**
+ * Tests shrinking: a failure may move to another state, duplicates are reported once, and flaky
+ * failures are marked as such.
+ */
 import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { graphOf, labelsOf } from '../../../bench/modelGraph.ts';
@@ -15,7 +18,7 @@ import { packGraph, unpackGraph } from '../../../conformance/replay/shards/packe
 const graph = votingGraph();
 const facts = { constants: {}, parameterNames, boundedLeaves: false };
 
-/** Forgets the promise with the vote. */
+/** A buggy binding whose Forget also resets the promise. */
 const forgetful = {
   ...voting,
   actions: {
@@ -50,7 +53,7 @@ function share(binding: unknown, mode: ReplaySettings['mode']) {
 }
 
 describe('a failing case', () => {
-  it('loses the steps that another state does without', async () => {
+  it('is shrunk to a shorter path that fails in another state', async () => {
     const start = graph.initial[0]!;
     const edges: number[] = [];
     for (const [action, arg] of [
@@ -71,14 +74,14 @@ describe('a failing case', () => {
     expect(edgeSource(graph, small!.failing.edges[0]!)).toBe(start);
   });
 
-  it('is told once, though several were shrunk to it', async () => {
+  it('is reported once, even if several failures shrink to it', async () => {
     const { failures, failureCount } = await share(forgetful, 'edges');
     const texts = failures.map(({ failure }) => failure.text);
     expect(new Set(texts).size).toBe(texts.length);
     expect(failureCount).toBeGreaterThan(texts.length);
   });
 
-  it('shows the choice as the spec writes it, and the successor that the model has', async () => {
+  it('shows the choice in TLA+ syntax, and the model’s successor', async () => {
     const slow = {
       ...voting,
       actions: {
@@ -96,8 +99,8 @@ describe('a failing case', () => {
 });
 
 describe('a subject that is hard to catch', () => {
-  // Asked alone, a step that is said to be taken and changes nothing looks like a refusal.
-  it('answers before it acts: that is said, and fails alone', async () => {
+  // In isolation, a step that reports success but changes nothing looks like a refusal.
+  it('answers before it acts: the failure says so, and reproduces in isolation', async () => {
     const early = runningVoting(() =>
       Object.assign(new VotingServer(), {
         forget(this: VotingServer, a: string): Promise<boolean> {
@@ -113,7 +116,7 @@ describe('a subject that is hard to catch', () => {
     expect(failures[0]!.trace).toContain('"ITF"');
   });
 
-  it('fails by chance: that is said, and no trace is kept', async () => {
+  it('fails intermittently: the failure says so, and no trace is saved', async () => {
     let votes = 0;
     const moody = runningVoting(() =>
       Object.assign(new VotingServer(), {
@@ -130,7 +133,7 @@ describe('a subject that is hard to catch', () => {
     expect(failures[0]!.trace).toBeUndefined();
   });
 
-  it('gives other results each time: one failure, not a missing step besides', async () => {
+  it('is nondeterministic: only that is reported, not a missing step as well', async () => {
     const calls: Record<number, number> = { 1: 0, 2: 0 };
     const toggling = {
       ...voting,
@@ -186,7 +189,7 @@ describe('a failing case of running code with hidden variables', () => {
     expect((await run(3))!.text).toContain('1. Toss\n       side = 1  (model only)\n');
   });
 
-  it('fails if none does', async () => {
+  it('fails if no state that looks the same allows the step', async () => {
     expect(await run(3)).toMatchObject({ kind: 'forbidden', differences: [{ variable: 'shown' }] });
   });
 });

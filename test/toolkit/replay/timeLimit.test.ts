@@ -1,4 +1,7 @@
-/** The library's functions call the code in the caller's thread, and still keep their time limit. */
+/**
+ * Tests that the library's functions enforce their time limit, although they run the code in the
+ * caller's thread.
+ */
 import { spawn } from 'node:child_process';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { edgeTours, replayGraph, replayRunning, walkRunning } from '../../../conformance/index.ts';
@@ -8,7 +11,10 @@ import { parameterNames, voting, votingGraph } from './voting.ts';
 
 const library = new URL('../../../dist/conformance/index.js', import.meta.url);
 
-/** Prints the results of `call` for a switch that is correct, then runs `off`, and is correct again. */
+/**
+ * A script that runs `call` on a switch three times and prints each result. Only the second run's
+ * Off action calls `off`.
+ */
 const script = (call: string, off: string): string => `import * as bisim from '${library.href}';
   const values = new bisim.ValueTable();
   const labels = ['On', 'Off'].map((action) => ({ action, args: [] }));
@@ -125,7 +131,7 @@ describe('a script whose binding loops in the callback of a timer', () => {
   });
 });
 
-describe('code that is only slow', () => {
+describe('code that is merely slow', () => {
   const graph = votingGraph();
   const options = { constants: {}, parameterNames, boundedLeaves: false, seed: 1, timeoutMs: 20 };
   const late = { verdict: 'unknown', reason: 'the time limit of 0.02 s was exceeded' };

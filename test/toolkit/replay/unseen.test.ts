@@ -1,4 +1,7 @@
-/** What a replay could overlook, or take for a fault: private fields, half-frozen states, `ignored`, `hidden`. */
+/**
+ * Tests cases that replay could miss or wrongly report: private fields, partly frozen states,
+ * `ignored` and `hidden`.
+ */
 import { describe, expect, it } from 'vitest';
 import { graphOf, labelsOf, type Model } from '../../../bench/modelGraph.ts';
 import type { AnyBinding } from '../../../conformance/binding/loadBinding.ts';
@@ -17,14 +20,17 @@ interface Counter {
   readonly n: number;
 }
 
-/** Counts to 2 and begins again; `h` is what the code does not have. */
-function counting(more: { crashes?: boolean; notes?: boolean } = {}): StateGraph {
+/**
+ * The graph of a counter that counts to 2 and resets. `h` is a hidden variable that the code lacks.
+ * `crashes` enables Crash, and `choosesHidden` lets Inc choose `h` freely.
+ */
+function counting(more: { crashes?: boolean; choosesHidden?: boolean } = {}): StateGraph {
   const next = (s: Model, action: string): Model[] => {
     const n = s['n'] as number;
     if (action === 'Crash') return more.crashes === true && s['h'] === 0 ? [{ n, h: 1 }] : [];
     if (action === 'Reset') return n === 2 ? [{ ...s, n: 0 }] : [];
-    const notes = more.notes === true ? [0, 1] : [s['h']!];
-    return n < 2 ? notes.map((h) => ({ n: n + 1, h })) : [];
+    const hiddenValues = more.choosesHidden === true ? [0, 1] : [s['h']!];
+    return n < 2 ? hiddenValues.map((h) => ({ n: n + 1, h })) : [];
   };
   const labels = ['Crash', 'Inc', 'Reset'].flatMap((action) => labelsOf(action));
   return graphOf({ initial: [{ n: 0, h: 0 }], labels, next: (s, { action }) => next(s, action) });
@@ -53,22 +59,22 @@ describe('states with private fields', () => {
       return this.#laps;
     }
   }
-  type Lapped = Counter & { readonly kept: readonly [Laps] };
+  type Lapped = Counter & { readonly laps: readonly [Laps] };
   const lapped = (wrongFrom: number, more: object = {}): AnyBinding =>
     counter({
-      init: () => ({ n: 0, kept: [new Laps(0)] }),
+      init: () => ({ n: 0, laps: [new Laps(0)] }),
       actions: {
-        Inc: (s: Lapped) => (s.kept[0].count < wrongFrom ? Inc(s) : undefined),
-        Reset: (s: Lapped) => Reset(s) && { n: 0, kept: [new Laps(s.kept[0].count + 1)] },
+        Inc: (s: Lapped) => (s.laps[0].count < wrongFrom ? Inc(s) : undefined),
+        Reset: (s: Lapped) => Reset(s) && { n: 0, laps: [new Laps(s.laps[0].count + 1)] },
       },
       ...more,
     });
 
-  it('are not taken for one where they look alike', () => {
+  it('are not merged even if they look alike', () => {
     expect(replayGraph(counting(), lapped(2), options).verdict).toBe('violation');
   });
 
-  it('pass within a bound, which is told unless a key lifts it', () => {
+  it('pass up to a bound, with a warning unless a key removes the bound', () => {
     const { verdict, warning } = replayGraph(counting(), lapped(Infinity), options);
     expect(verdict).toBe('ok');
     expect(warning).toContain('`key`');
@@ -77,7 +83,7 @@ describe('states with private fields', () => {
   });
 });
 
-it('sees a change below what the code has frozen itself', () => {
+it('detects a mutation inside an object that the code has frozen itself', () => {
   const kindsOf = <T>(make: () => T, change: (held: T) => unknown): string[] => {
     const decode = ({ n }: Counter): object => Object.freeze({ n, held: make() });
     const changing = (s: Counter & { held: T }): Counter | undefined => (change(s.held), Inc(s));
@@ -131,7 +137,7 @@ describe('a replay with ignored actions', () => {
     return replayReport(run, { bound, settings, ...about });
   }
 
-  it('fails where they leave no edge to take', async () => {
+  it('fails if they leave no edge to replay', async () => {
     const empty = { verdict: 'violation', failures: [{ kind: 'empty' }] };
     expect(replayGraph(graph, counter(ignoring('Inc')), options)).toMatchObject(empty);
     const decode = ({ n }: Counter): Counter => ({ n });
@@ -145,7 +151,7 @@ describe('a replay with ignored actions', () => {
     });
   });
 
-  it('tells how many steps of its traces were not run', async () => {
+  it('reports how many steps of its traces were not run', async () => {
     const trace = traceOf(graph, { start: 0, edges: Int32Array.of(0, 1, 2, 0) });
     const traces = packTraces(graph.values, [trace], graph);
     const { verdict, steps, warnings } = await reportOf(counter(ignoring('Reset')), { traces });
@@ -157,8 +163,8 @@ describe('a replay with ignored actions', () => {
 it.each([
   ['no state has two edges', {}],
   ['the first edge is ignored', { crashes: true }],
-  ['edges differ in hidden variables alone', { notes: true }],
-])('rejects both known-bad cases with right code where %s', (_, more) => {
+  ['edges differ only in hidden variables', { choosesHidden: true }],
+])('rejects both known-bad cases with correct code if %s', (_, more) => {
   const cases = corruptedGraphs(counting(more), counter(), false);
   const verdicts = cases.map(({ graph }) => replayGraph(graph, counter(), options).verdict);
   expect(verdicts).toEqual(['violation', 'violation']);
