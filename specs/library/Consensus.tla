@@ -1,17 +1,19 @@
 ------------------------------- MODULE Consensus -------------------------------
 (***************************************************************************)
-(* Consensus, slot by slot: at most one value is chosen in a slot, and a   *)
-(* chosen value stays chosen.  One step may show several slots at once.    *)
-(* This module has no code: Replication refines it.                        *)
+(* Abstract consensus on the slots of a log: at most one value is chosen   *)
+(* for each slot, and a chosen value never changes. One step may choose    *)
+(* values for several slots.                                               *)
+(*                                                                         *)
+(* This module has no implementation of its own. Replication refines it.   *)
 (***************************************************************************)
 EXTENDS Naturals, FiniteSets
 
 CONSTANTS
-  Value,  \* what may be chosen
-  Slot    \* the places of the log
+  Value,  \* the values that may be chosen
+  Slot    \* the log positions
 
 VARIABLE
-  chosen  \* [Slot -> SUBSET Value]: empty, or the one value chosen
+  chosen  \* [Slot -> SUBSET Value]: empty, or just the chosen value
 
 Init == chosen = [s \in Slot |-> {}]
 

@@ -1,7 +1,7 @@
 -------------------------------- MODULE Quorum --------------------------------
 (***************************************************************************)
-(* Majorities of a finite set of members.  Any two majorities of the same  *)
-(* set meet; everything a quorum protects rests on that.                   *)
+(* Majority quorums of a finite set of members. Any two majorities of the  *)
+(* same set intersect, which is the property that the protocols rely on.   *)
 (***************************************************************************)
 EXTENDS Naturals, FiniteSets
 
