@@ -1,28 +1,33 @@
 ----------------------------- MODULE KeyValueStore -----------------------------
 (***************************************************************************)
-(* An atomic key-value store: what a client of one replication group may   *)
-(* rely on.  Writes take effect one after the other; a strong read tells   *)
-(* the newest value, an eventual read one that was the newest once; a      *)
-(* conditional write fails only if its condition was false at some moment  *)
-(* of the call.  One step may make several writes seen at once.            *)
-(* This module has no code: Replication refines it.                        *)
+(* An atomic key-value store, which states the guarantees that one         *)
+(* replication group gives its clients:                                    *)
+(* - Writes take effect in a total order. One step may apply several.      *)
+(* - A strong read returns the latest value.                               *)
+(* - An eventually consistent read returns the latest or an earlier value. *)
+(* - A conditional write ("cas") fails only if its condition was false at  *)
+(*   some moment during the call (see Invoke).                             *)
+(*                                                                         *)
+(* This module has no implementation of its own. Replication refines it.   *)
 (***************************************************************************)
 EXTENDS Naturals, Sequences, FiniteSets
 
 CONSTANTS
-  Call,    \* the client calls, each made at most once
-  Op       \* [Call -> [kind, key, expected]]; a put or cas writes its name
+  Call,    \* the client calls, each of which is made at most once
+  Op       \* [Call -> [kind, key, expected]]: each call's operation. A put or
+           \* cas writes the name of the call as its value.
 
 VARIABLES
-  writes,  \* the writes in the order of their effect
-  calls    \* [Call -> [status, since, value]]; since: how many writes there were
+  writes,  \* the writes, in the order in which they took effect
+  calls    \* [Call -> [status, since, value]]: each call's progress, the number
+           \* of writes that preceded it, and the value it returned
 
 vars == <<writes, calls>>
 
 None == "none"
 Max(S) == CHOOSE x \in S : \A y \in S : x >= y
 
-\* The value of a key after the first n writes.
+\* The value of key after the first n writes of seq.
 ValueAfter(n, seq, key) ==
   LET of == {i \in 1 .. n : Op[seq[i]].key = key}
   IN  IF of = {} THEN None
@@ -32,19 +37,23 @@ Init ==
   /\ writes = <<>>
   /\ calls = [c \in Call |-> [status |-> "idle", since |-> 0, value |-> None]]
 
+\* The new value of `calls` when call c returns.
 Answered(c, status, value) ==
   [calls EXCEPT ![c] = [status |-> status, since |-> 0, value |-> value]]
 
-\* A client makes a call.
+\* A client makes a call. This module lets `since` be any number up to the
+\* current number of writes. Only a failed condition depends on it, and for
+\* conditional writes the refinement mapping supplies the exact number.
 Invoke(c) ==
   /\ calls[c].status = "idle"
   /\ \E n \in 0 .. Len(writes) :
        calls' = [calls EXCEPT ![c].status = "invoked", ![c].since = n]
   /\ UNCHANGED writes
 
-\* Writes that were called for take effect; each condition holds at its place.
-\* A refinement check knows writes', and so only tests its membership in the set
-\* of sequences, which is too large to enumerate for more than a few calls.
+\* One or more invoked writes take effect. The condition of each cas must hold
+\* at its position in the order. A refinement check already knows writes', so it
+\* only tests membership in the set of sequences, which is too large to
+\* enumerate for more than a few calls.
 TakeEffect ==
   /\ UNCHANGED calls
   /\ \E n \in Len(writes) + 1 .. Cardinality(Call) : writes' \in [1 .. n -> Call]
@@ -64,7 +73,8 @@ Acknowledge(c) ==
   /\ calls' = Answered(c, "ok", None)
   /\ UNCHANGED writes
 
-\* A condition that was false at a moment of the call: the value then is told.
+\* A conditional write fails because its condition was false at some moment
+\* during the call. It returns the key's value at that moment.
 Fail(c) ==
   /\ calls[c].status = "invoked"
   /\ Op[c].kind = "cas"
@@ -75,6 +85,8 @@ Fail(c) ==
            /\ calls' = Answered(c, "failed", seen)
   /\ UNCHANGED writes
 
+\* A strong read ("read") returns the latest value. An eventually consistent
+\* read may return any earlier one.
 Read(c) ==
   /\ calls[c].status = "invoked"
   /\ Op[c].kind \in {"read", "eventual"}
@@ -83,7 +95,7 @@ Read(c) ==
        /\ calls' = Answered(c, "ok", ValueAfter(n, writes, Op[c].key))
   /\ UNCHANGED writes
 
-\* The client learns nothing; the write may yet take effect, or never.
+\* The call ends with an unknown outcome. A write may still take effect later.
 GiveUp(c) ==
   /\ calls[c].status = "invoked"
   /\ calls' = Answered(c, "unknown", None)

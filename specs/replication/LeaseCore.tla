@@ -103,7 +103,8 @@ Init ==
 InPhase(b, name) == phase[Owner[b]] = name /\ ballot[Owner[b]] = b
 
 \* Ballot b will never lead again, which is what a relinquish message says.
-\* Actions read this directly: by RetiredProp, a late message is still true.
+\* Actions read this condition directly instead of receiving the message. That
+\* is sound because, by RetiredProp, the condition stays true.
 Retired(b) == synced[Owner[b]] >= b /\ ballot[Owner[b]] # b
 
 \* A replica that changes its phase discards the grants that it was given.
@@ -282,15 +283,16 @@ OfferInv ==
     /\ held[r][q] <= offered[r][q]
     /\ offered[r][q] > 0 => phase[r] = "leader"
 
-\* The timer for r's ballot runs for as long as r may rely on q's grant, even
-\* if r's clock misses every tick that it may.  The next three lemmas follow
-\* this timer from the grantor, through its promise, to the new leader.
+\* The timer for r's ballot runs for as long as r may rely on q's grant, even if
+\* r's clock misses as many ticks as it is allowed to. The next three lemmas
+\* follow this timer from the grantor, through its promise, to the new leader.
 Outlasts(timers, r, q) ==
   offered[r][q] > 0 => timers[ballot[r]] >= offered[r][q] + slack[r][q]
 
 GrantInv == \A r, q \in Replica : alive[q] => Outlasts(granted[q], r, q)
 
-\* The report stays valid, as its sender grants no earlier ballot any more.
+\* The grants that a promise reports stay accurate, because its sender no longer
+\* grants leases to earlier ballots.
 PromiseInv ==
   \A p \in promises :
     /\ promised[p.from] >= p.bal

@@ -1,8 +1,10 @@
 -------------------------- MODULE MCLeaseRefinement -------------------------
 (***************************************************************************)
-(* The lease models of Replication.  Only the random walks make client     *)
-(* calls, which do not affect leases.  The cfgs check just types and the   *)
-(* refinement, so the mutants that they catch show that it can fail.       *)
+(* Finite models that check the lease refinement, using the constants of   *)
+(* MCReplication. Client calls do not affect leases, so only the model for *)
+(* random walks makes any. The cfgs check only types and the refinement,   *)
+(* so every mutant that they catch shows that the refinement check can     *)
+(* fail.                                                                   *)
 (***************************************************************************)
 EXTENDS LeaseRefinement, MCReplication
 =============================================================================

@@ -1,8 +1,9 @@
 ----------------------------- MODULE MCReplication -----------------------------
 (***************************************************************************)
-(* Constants of the models of Replication, by name; each model's cfg picks *)
-(* its own.  Replayed models are bounded by constant sets alone, so that   *)
-(* every state is in the graph with all its steps.                         *)
+(* Named constant values for the finite models of Replication. Each cfg    *)
+(* selects the ones it needs. Models that are replayed against the code    *)
+(* are bounded only by their constants, not by a state constraint, so that *)
+(* the state graph contains every transition of every state.               *)
 (***************************************************************************)
 EXTENDS Replication
 
@@ -15,27 +16,33 @@ TwoBallots == 1 .. 2
 ThreeBallots == 1 .. 3
 FourBallots == 1 .. 4
 
+\* Values for Owner. Ballots 1, 2 and 3 belong to r1, r2, r3 (InTurn), to r1,
+\* r2, r1 (InTwo), or to r1, r2, r2 (ThenSecond).
 OwnersInTurn == [b \in Ballot |-> CASE b = 1 -> "r1" [] b = 2 -> "r2"
                                     [] OTHER -> "r3"]
 OwnersInTwo == [b \in Ballot |-> IF b = 2 THEN "r2" ELSE "r1"]
 OwnersThenSecond == [b \in Ballot |-> IF b = 1 THEN "r1" ELSE "r2"]
-\* r1 may lead again, and a log replica owns the last ballot: in vain.
+\* r1 may lead a second time. Ballot 4 belongs to r3, which is a log replica in
+\* these models and so must never use it.
 OwnersAgain == [b \in Ballot |-> CASE b = 2 -> "r2" [] b = 4 -> "r3"
                                    [] OTHER -> "r1"]
 
 NoCalls == {}
 Nobody == {}
 NoCut == {}
-\* r1 and r2 hear each other through nobody: r3 alone is common to their quorums.
+\* Values for Cut. Here r1 and r2 cannot communicate, so their quorums overlap
+\* only in r3.
 Bridge == {<<"r1", "r2">>, <<"r2", "r1">>}
-\* Of the two, r2 hears r1 but r1 does not hear r2.
+\* r2 receives from r1, but r1 does not receive from r2.
 Behind == {<<"r2", "r1">>}
-\* r1 has lost its peers, but not its clients.
+\* r1 is isolated from the other replicas, but clients still reach it.
 FirstCutOff == Bridge \cup {<<"r1", "r3">>, <<"r3", "r1">>}
-\* Of five, r1 and r2 reach each other through nobody, nor r1 r5, nor r2 r4.
+\* For five replicas: the links r1-r2, r1-r5 and r2-r4 are down in both
+\* directions.
 FiveCut == Bridge \cup {<<"r1", "r5">>, <<"r5", "r1">>, <<"r2", "r4">>, <<"r4", "r2">>}
 First == {"r1"}
 Third == {"r3"}
+\* Values for Call and Again.
 OnePut == {"put1"}
 TwoPuts == {"put1", "put2"}
 PutAndRead == {"put1", "read1"}
@@ -52,6 +59,8 @@ PutDeleteAndCas == {"put1", "delete1", "cas2"}
 CallsOnTwoKeys == {"put1", "casJ", "readJ"}
 ManyPuts == {"put1", "put2", "put3", "put4", "put5", "put6", "put7", "put8", "putJ"}
 ManyCalls == AllCalls \cup ManyPuts \cup {"delete1", "deleteJ", "casJ", "readJ"}
+\* The value for Op. A call's name gives its kind. The conditional write cas2
+\* expects the value of put1, and the others expect the key to be absent.
 PutsAndReads == [c \in Call |->
   [kind |-> CASE c \in ManyPuts -> "put"
               [] c \in {"cas1", "cas2", "casJ"} -> "cas"
@@ -61,14 +70,16 @@ PutsAndReads == [c \in Call |->
    key |-> IF c \in {"putJ", "casJ", "deleteJ", "readJ"} THEN "j" ELSE "k",
    expected |-> IF c = "cas2" THEN "put1" ELSE None]]
 
-\* No clock is slow; no time passes; r1's clock may be.
+\* Values for Slow: time passes and no clock is slow; no time passes; or r1's
+\* clock may be slow.
 NobodySlow == {None}
 NoTime == {}
 FirstSlow == {None, "r1"}
 
-\* A subset of the steps, which keeps a model with retries, a lease and three
-\* ballots small.  Only the first leader has a lease, nothing is resent, and
-\* followers learn no commit.  Clients retry only after a step-down.
+\* A subset of the actions, which keeps a model with retries, a lease and three
+\* ballots small. Only the first leader has a lease, nothing is retransmitted,
+\* and followers never learn the commit index. Clients retry only after a leader
+\* steps down.
 StepDownNext ==
   \/ \E r \in Replica, b \in Ballot : StartElection(r, b)
   \/ \E r \in Replica : Promise(r)

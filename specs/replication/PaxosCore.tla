@@ -30,7 +30,7 @@ CONSTANTS
   FirstBallot,  \* needs no election, because there is nothing to inherit
   Owner,        \* the only replica that may lead each ballot
   Command,
-  MaxLength     \* of a log; keeps models finite
+  MaxLength     \* the maximum length of a log, which keeps models finite
 
 Assumptions ==
   /\ Storage \subseteq Replica
@@ -56,9 +56,10 @@ VARIABLES
   \* Messages sent so far.
   promises,
   proposed,    \* proposed[b]: the log of the leader of b
-  barrier,     \* barrier[b]: the slot of its first own entry, or 0
+  barrier,     \* barrier[b]: the slot of the first entry that this leader added
+               \* itself, or 0
   accepted,    \* accepted[r][b]: how much of that log r has acknowledged
-  committed,   \* committed[b]: how much of it the leader has declared chosen
+  committed,   \* committed[b]: how much of that log the leader has declared chosen
   \* History, which no guard reads.
   chosen       \* the longest log that any leader has declared chosen
 
@@ -131,7 +132,7 @@ Lead(b, cmd) ==
   /\ b \in campaigns
   /\ \E best \in promises, Q \in Quorums :
        /\ best.bal = b
-       /\ Joined(best.logBallot, best.length)  \* always true: JoinedPromises
+       /\ Joined(best.logBallot, best.length)  \* always true, by JoinedPromises
        /\ best.length < MaxLength
        /\ \A q \in Q : \E p \in promises :
             p.from = q /\ p.bal = b /\ ~Better(p, best)
@@ -162,7 +163,7 @@ Join(r, b, n) ==
   /\ n \in barrier[b] .. Len(proposed[b])
   /\ Store(r, b, Prefix(b, n))
 
-\* It accepts further entries in order.
+\* A replica that has joined a ballot accepts its further entries in order.
 Accept(r, b) ==
   /\ logBallot[r] = b
   /\ Len(log[r]) < Len(proposed[b])
@@ -222,7 +223,7 @@ DurableInv == \E Q \in Quorums : \A q \in Q : IsPrefix(chosen, log[q])
 Inherits(b, a, i) ==
   i < barrier[b] /\ i <= Len(proposed[a]) /\ proposed[b][i] = proposed[a][i]
 
-\* What a leader commits is inherited by every later leader.
+\* Every later leader inherits the entries that a leader has committed.
 LeaderCompleteInv ==
   \A a, b \in Ballot, i \in Slot :
     a < b /\ Elected(b) /\ i <= committed[a] => Inherits(b, a, i)

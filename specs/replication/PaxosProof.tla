@@ -24,10 +24,11 @@ Owners ==
   \A b \in Ballot : Elected(b) \/ b \in campaigns => b <= promised[Owner[b]]
 OneElection == \A b \in campaigns : ~Elected(b)
 
-\* What r has acknowledged in b, if its latest log is n entries of ballot a.
+\* How many entries r has acknowledged in ballot b, given that its latest log
+\* consists of n entries of ballot a.
 Latest(r, a, n, b) == b >= a => accepted[r][b] = IF b = a THEN n ELSE 0
 
-\* A replica's log is its latest acknowledgement.
+\* A replica's log matches its latest acknowledgement.
 Logs ==
   \A r \in Replica :
     /\ logBallot[r] <= promised[r]
@@ -39,7 +40,8 @@ Promises ==
     /\ p.logBallot < p.bal /\ p.bal <= promised[p.from]
     /\ \A b \in Ballot : b < p.bal => Latest(p.from, p.logBallot, p.length, b)
 
-\* Every stored or reported log is a prefix of its leader's, with the barrier.
+\* Every stored or reported log is a prefix of its leader's log and includes
+\* that leader's barrier.
 JoinedLogs == \A r \in Replica : Joined(logBallot[r], Len(log[r]))
 JoinedPromises == \A p \in promises : Joined(p.logBallot, p.length)
 LogMatching == \A r \in Replica : IsPrefix(log[r], proposed[logBallot[r]])
@@ -55,11 +57,12 @@ Inheritance ==
   \A a, b \in Ballot, i \in Slot, Q \in Quorums :
     a < b /\ Elected(b) => Inherits(b, a, i) \/ \E q \in Q : Refuses(q, a, i)
 
-\* Every quorum has a witness of every commit.
+\* Every quorum contains a replica that has acknowledged each committed prefix.
 Commits ==
   \A b \in Ballot, Q \in Quorums : \E q \in Q : accepted[q][b] >= committed[b]
 
-\* The chosen log extends every commit, and is itself a commit of some quorum.
+\* The chosen log extends every committed prefix, and is itself a prefix that
+\* some quorum acknowledged and its leader committed.
 ChosenLog == \A b \in Ballot : SameUpTo(committed[b], proposed[b], chosen)
 ChosenQuorum ==
   \E b \in Ballot, Q \in Quorums :

@@ -13,7 +13,8 @@ EXTENDS Replication
 
 VARIABLES
   promises, proposed, barriers, accepted, committed,  \* as in PaxosCore
-  lag  \* lag[r]: the disk images that the core sees before Durable(r)
+  lag  \* lag[r]: the intermediate disk states of r that the core must still
+       \* step through before it reaches Durable(r)
 
 auxiliaryVars == <<promises, proposed, barriers, accepted, committed, lag>>
 
