@@ -1,86 +1,96 @@
 ------------------------------ MODULE Membership ------------------------------
 (***************************************************************************)
-(* How a replication group changes its members: a failed replica is        *)
-(* replaced by a log replica within seconds, and that one by a storage     *)
-(* replica later.  Sources: the ATC'22 paper on DynamoDB, section 5;       *)
-(* Lamport, Malkhi and Zhou, "Stoppable Paxos", for the stop sign.         *)
+(* Reconfiguration of a replication group. A failed replica is replaced    *)
+(* within seconds by a log replica, which holds only the log, and later by *)
+(* a storage replica, which also holds the items. Sources: the ATC'22      *)
+(* paper on DynamoDB, section 5; and Lamport, Malkhi and Zhou, "Stoppable  *)
+(* Paxos", for the stop sign.                                              *)
 (*                                                                         *)
-(* A change is an entry of the log, chosen by the members that it replaces *)
-(* and the last of its epoch: a stop sign, after which nothing is          *)
-(* proposed.  Who learns that it is chosen enters the next epoch in the    *)
-(* same durable step: it promises the least ballot of that epoch, so that  *)
-(* it answers nothing of the old one any more, and holds the whole chosen  *)
-(* log.  A new member enters by copying that log from one that has.        *)
+(* Epochs. An epoch is a period of fixed membership. A membership change   *)
+(* is a log entry, chosen by the old members, and is the last entry of     *)
+(* their epoch: a stop sign, after which nothing is proposed. A replica    *)
+(* that learns that it is chosen enters the next epoch in the same durable *)
+(* step. It then holds the whole chosen log and has promised the lowest    *)
+(* ballot of the new epoch, so it ignores the old epoch. A new member      *)
+(* enters by copying that log from a replica that has already entered.     *)
 (*                                                                         *)
-(* Nobody serves in an epoch whose stop sign is chosen, so nothing need be *)
-(* waited for in the next: only a leader that serves proposes it, and such *)
-(* a leader has waited for all older leases; it serves nothing from then   *)
-(* on, nor does a leader that inherits it.  So grants are forgotten when   *)
-(* an epoch is entered, and an inherited stop sign is committed at once.   *)
+(* Leases. No leader serves in an epoch whose stop sign is chosen, so the  *)
+(* next epoch has no old lease to wait for. Only a serving leader proposes *)
+(* a stop sign, and it has already waited for all older leases. From then  *)
+(* on it stops serving, and so does any leader that inherits the stop      *)
+(* sign. Replicas therefore discard their grants on entering an epoch, and *)
+(* an inherited stop sign is committed without waiting.                    *)
 (*                                                                         *)
-(* Quorums count members, not zones.  A write is durable in two zones      *)
-(* because no zone holds a quorum, and the leader refuses any change that  *)
-(* would give one a quorum.  Counting zones in Commit instead would allow a *)
-(* log replica beside another member, and the group would stop when their  *)
-(* zone, or the only member outside it, failed.  A group that starts with a *)
-(* quorum in one zone may change freely; the guarantee holds from its first *)
-(* configuration that is spread.                                           *)
+(* Zones. Quorums count members, not zones. A write is durable in two      *)
+(* zones because no zone holds a quorum, and the leader refuses any change *)
+(* that would give a zone one. Counting zones in Commit instead would      *)
+(* allow a log replica to share a zone with another member, and the group  *)
+(* would stall if that zone, or the only member outside it, failed. A      *)
+(* group that starts with a quorum in one zone may change freely. The      *)
+(* guarantee applies from its first configuration without such a zone.     *)
 (*                                                                         *)
-(* A log is whole here; that its first slots were dropped is a number, and *)
-(* no message brings an entry that its sender has dropped.  What was       *)
-(* dropped stands in the archive (Wal.tla holds that rule for one log) and *)
-(* in the items of the storage replicas.  A member drops only what every   *)
-(* member of its epoch has durably kept to be chosen: so between members   *)
-(* nothing is missing.  The members tell their leader what they have kept, *)
-(* and it tells them the least of it, the floor; that news takes time is   *)
-(* left out, since kept only grows, and old news is a lower bound.  Who is *)
-(* in no epoch copies what another still has of the log, and the items     *)
-(* before that unless it keeps the log alone.  A replica that was left out *)
-(* of an epoch does not come back under its name: a new one copies.        *)
+(* Truncation. The variable `log` always holds the whole log, and `first`  *)
+(* records how many leading slots a replica has dropped. No message        *)
+(* carries an entry that its sender has dropped. Dropped entries survive   *)
+(* in the archive (Wal.tla checks that for a single log) and in the items  *)
+(* of the storage replicas. A member drops only slots that every member of *)
+(* its epoch has durably recorded as committed (`kept`), so no member      *)
+(* needs an entry that another has dropped. In the implementation, members *)
+(* report `kept` to the leader, which broadcasts the minimum. That delay   *)
+(* is omitted because `kept` only grows, so a stale value is a safe lower  *)
+(* bound. A replica that is not yet in any epoch copies the remaining log  *)
+(* of another replica and, unless it is a log replica, the items that      *)
+(* precede it. A removed replica never returns under the same name.        *)
 (*                                                                         *)
-(* This is a module of its own beside Replication, with the same actions   *)
-(* in each epoch, since there the members are a constant.  Left out:       *)
-(* replies to clients, reads and conditions (Replication: calls see only   *)
-(* what a serving leader knows, and serving is what this module checks),   *)
-(* relinquishing and the drift of clocks (they concern one epoch alone),   *)
-(* the split fsync (a step's write is durable whole; that answers wait for *)
-(* it, and how much of a commit a crash may leave, is Replication's),      *)
-(* resending (the network loses nothing here), who decides on a change     *)
-(* (any plan may be tried at any time by any leader) and the bytes of what *)
-(* is archived and copied (Wal.tla, Scrub.tla).                            *)
+(* This module is separate from Replication, where membership is a         *)
+(* constant, but has the same actions within an epoch and the same         *)
+(* network: a set of messages, each received any number of times or never. *)
 (*                                                                         *)
-(* The network is Replication's: a set from which a message may be         *)
-(* received at any time, any number of times, or never.                    *)
+(* Omitted:                                                                *)
+(* - Client replies, read results and conditions (Replication). Clients    *)
+(*   see only what a serving leader knows, and this module checks serving. *)
+(* - Relinquishing and clock drift, which concern a single epoch.          *)
+(* - Fsync as a separate step. Writes are durable at once. Replication     *)
+(*   checks that replies wait for the fsync, and how much of a commit      *)
+(*   index may survive a crash.                                            *)
+(* - Retransmission, because this network keeps every message available.   *)
+(* - The choice of a change. Any leader may try any plan at any time.      *)
+(* - The bytes that are archived and copied (Wal.tla, Scrub.tla).          *)
 (*                                                                         *)
 (* Refines Consensus across all epochs (as ConsensusBar).                  *)
 (***************************************************************************)
 EXTENDS Naturals, Sequences, FiniteSets, Quorum
 
 CONSTANTS
-  Replica,     \* all that ever are members
-  Storage,     \* those that apply the log and may lead; the rest keep the log
-  Zone,        \* [Replica -> zones]: replicas of one zone may be lost together
+  Replica,     \* every replica that is ever a member
+  Storage,     \* the replicas that apply the log and may lead; the others are
+               \* log replicas
+  Zone,        \* [Replica -> zones]: the replicas of a zone may fail together
   First,       \* the members of the first epoch
-  Ballot,      \* epoch * Rounds + round; in the code (epoch, round, replica)
-  Rounds,      \* more than the rounds of an epoch
-  Owner,       \* [Ballot -> Replica]: who alone may lead under a ballot
-  Leader,      \* who leads under the least ballot at the start
-  Call,        \* writes, each made at most once
-  Plan,        \* [name -> [epoch, members]]: changes that may be tried, each
-               \* made for the configuration of one epoch
-  Start,       \* how much of the log an announcement may leave out
-  Lease,       \* length of the lease in ticks; 0 switches leases off
-  Cut,         \* <<p, q>>: nothing that p sends under its ballots reaches q
-  Renewing,    \* the leaders that may ask for a lease
-  Keeping,     \* those that keep what they know, drop slots, and are copied
+  Ballot,      \* numbers of the form epoch * Rounds + round; the code uses
+               \* (epoch, round, replica)
+  Rounds,      \* a number greater than any round within an epoch
+  Owner,       \* [Ballot -> Replica]: the only replica that may lead a ballot
+  Leader,      \* the initial leader, which holds the lowest ballot
+  Call,        \* the client writes, each of which is made at most once
+  Plan,        \* [name -> [epoch, members]]: the changes that may be proposed,
+               \* each with the epoch that it ends and the new members
+  Start,       \* the possible numbers of leading slots that Announce omits
+  Lease,       \* the length of the lease in ticks; 0 disables leases
+  Cut,         \* broken links: <<p, q>> means that q never receives from p,
+               \* except for announcements and copies
+  Renewing,    \* the leaders that may renew their lease
+  Keeping,     \* the replicas that may persist their commit index, truncate
+               \* their log and be the source of a copy
   Crashable,   \* the replicas that may crash
-  CrashLimit   \* how often the environment makes a replica crash
+  CrashLimit   \* the maximum number of crashes in a behaviour
 
 Noop == "noop"
 Change == DOMAIN Plan
 Command == Call \cup Change \cup {Noop}
 
 EpochOf(b) == b \div Rounds
+\* The lowest ballot of epoch e, which no replica leads.
 Base(e) == e * Rounds
 
 ASSUME
@@ -116,28 +126,34 @@ Message ==
           start : Nat, entries : Seq(Command)]
 
 VARIABLES
-  msgs,       \* messages that somebody may still receive, any number of times
-  made,       \* the calls that a leader has taken
-  lin,        \* auxiliary: the commands in the order they were first seen
+  msgs,       \* the messages in the network; each may arrive many times
+  made,       \* the calls that some leader has appended
+  lin,        \* history variable: the linearization, that is, all commands that
+              \* any leader has committed, in order
   alive,      \* [Replica -> BOOLEAN]
-  crashes,    \* how many crashes there were
-  epoch,      \* [Replica -> Epochs]: the one it is in; 0: none yet
-  members,    \* [Replica -> SUBSET Replica]: those of its epoch
+  crashes,    \* the number of crashes so far
+  epoch,      \* [Replica -> Epochs]: its current epoch, or 0 before the first
+  members,    \* [Replica -> SUBSET Replica]: the members of its epoch
   opened,     \* [Replica -> Nat]: the slot of the change that began its epoch
-  promised,   \* [Replica -> Ballot \cup Bases]: answers nothing below it
-  logBallot,  \* [Replica -> Ballot \cup Bases]: whose leader's log it holds
-  log,        \* [Replica -> Seq(Command)]: one command a slot
+  promised,   \* [Replica -> Ballot \cup Bases]: the highest ballot promised
+  logBallot,  \* [Replica -> Ballot \cup Bases]: the ballot whose log it holds
+  log,        \* [Replica -> Seq(Command)]: one command per slot
   phase,      \* [Replica -> {"follower", "candidate", "leader"}]
-  ballot,     \* [Replica -> Ballot \cup {0}]: what it leads or wants to lead
-  votes,      \* [Replica -> SUBSET promises]: a candidate's, its own left out
-  barrier,    \* [Replica -> Nat]: slot of the leader's no-op or stop sign
-  acked,      \* [Replica -> [Replica -> Nat]]: how far others hold its log
-  commit,     \* [Replica -> Nat]: the slots it knows to be chosen
-  kept,       \* [Replica -> Nat]: those that it knows durably to be chosen
-  first,      \* [Replica -> Nat]: those that it has dropped
-  grants,     \* [Replica -> SUBSET Grants]: leases it gave, to which ballot
-  held,       \* [Replica -> [Replica -> Nat]]: how long a member's grant holds
-  waits       \* [Replica -> SUBSET Grants]: leases a new leader waits out
+  ballot,     \* [Replica -> Ballot \cup {0}]: its ballot as candidate or leader
+  votes,      \* [Replica -> SUBSET promises]: the promises that a candidate has
+              \* received from other replicas
+  barrier,    \* [Replica -> Nat]: the slot of the leader's initial no-op, or of
+              \* the stop sign that it inherited
+  acked,      \* [Replica -> [Replica -> Nat]]: the log length that each member
+              \* has acknowledged to the leader
+  commit,     \* [Replica -> Nat]: the commit index
+  kept,       \* [Replica -> Nat]: the durable commit index
+  first,      \* [Replica -> Nat]: the number of leading slots it has dropped
+  grants,     \* [Replica -> SUBSET Grants]: the unexpired leases it has granted
+  held,       \* [Replica -> [Replica -> Nat]]: the ticks for which the leader
+              \* may still rely on each member's grant
+  waits       \* [Replica -> SUBSET Grants]: the earlier leases whose expiry a
+              \* new leader is waiting for
 
 configVars == <<epoch, members, opened>>
 keptVars == <<kept, first>>
@@ -154,58 +170,62 @@ Min(S) == CHOOSE x \in S : \A y \in S : x <= y
 Max(S) == CHOOSE x \in S : \A y \in S : x >= y
 IsPrefix(s, t) == Len(s) <= Len(t) /\ SubSeq(t, 1, Len(s)) = s
 
-\* A log ends with the stop sign of the epoch that began after slot n.
+\* The log `commands` ends with the stop sign of the epoch that began after slot
+\* n.
 Stopped(commands, n) ==
   Len(commands) > n /\ commands[Len(commands)] \in Change
 
-\* Something may still be proposed in the epoch of r, and be served.
+\* r's log has no stop sign for its current epoch, so r may propose and serve.
 Open(r) == ~Stopped(log[r], opened[r])
 
 HasLease(r) == IsQuorum({q \in Replica : held[r][q] > 0}, members[r])
 
-\* A leader whose own entries are chosen and whose older leases are over.
+\* r is a leader that has committed its barrier and waited out all older leases.
 Settled(r) ==
   /\ alive[r]
   /\ phase[r] = "leader"
   /\ waits[r] = {}
   /\ commit[r] >= barrier[r]
 
-\* A serving leader may answer from its own state, unless its epoch ends.
+\* A serving leader may answer reads from its local state. It stops serving once
+\* its log contains the stop sign.
 Serving(r) == Settled(r) /\ HasLease(r) /\ Open(r)
 
-\* r takes part in the epoch of this ballot.
+\* r is running and is a member of the epoch of ballot b.
 Takes(r, b) ==
   /\ alive[r]
   /\ epoch[r] = EpochOf(b)
   /\ r \in members[r]
 
-\* Who holds the first n slots of leader r's log, as r knows.
+\* The replicas that leader r knows to hold the first n slots of its log.
 Holders(r, n) ==
   {q \in Replica \ {r} : acked[r][q] >= n}
     \cup {q \in {r} : logBallot[r] = ballot[r] /\ Len(log[r]) >= n}
 
-\* How far the log of leader r is chosen.
+\* The last slot that leader r knows a quorum to hold.
 Chosen(r) ==
   Max({0} \cup {n \in 1 .. Len(log[r]) : IsQuorum(Holders(r, n), members[r])})
 
-\* The end of the log that a promise tells of.
+\* The length of the log that promise or announcement p reports.
 End(p) == p.start + Len(p.entries)
 
-\* a promises a better log to inherit than b.
+\* Promise a reports a better log to inherit than promise b.
 Better(a, b) ==
   \/ a.logBallot > b.logBallot
   \/ a.logBallot = b.logBallot /\ End(a) > End(b)
   \/ a.logBallot = b.logBallot /\ End(a) = End(b) /\ a.start < b.start
 
 -------------------------------------------------------------------------------
-(* The network.  A message that can change no receiver's state any more is *)
-(* dropped from the set.                                                   *)
+\* The network. To keep models small, a message is dropped once it can no longer
+\* change any receiver's state (see Useful).
 
-\* Whom the leader of a ballot reaches; whether a member reaches that leader.
+\* Reach(b) is the set of replicas that can receive from the owner of ballot b.
+\* Reaches(q, b) holds if that owner can receive from q.
 Reach(b) == {q \in Replica \ {Owner[b]} : <<Owner[b], q>> \notin Cut}
 Reaches(q, b) == <<q, Owner[b]>> \notin Cut
 
-\* Who takes part in a ballot now, or will when it has entered the epoch.
+\* The reachable replicas that are members of the epoch of ballot b, or will be
+\* once they have entered it.
 Takers(b) ==
   {q \in Reach(b) :
      \/ epoch[q] = EpochOf(b) /\ q \in members[q]
@@ -245,10 +265,11 @@ Useful(m) ==
         [] m.type = "grant" ->
              leads /\ Reaches(m.from, m.bal) /\ m.left > held[Owner[m.bal]][m.from]
 
-\* The last conjunct of an action: everything else is known by then.
+\* Must be the last conjunct of an action, because it reads the other primed
+\* variables.
 Send(sent) == msgs' = {m \in msgs \cup sent : Useful(m)'}
 
-\* What a replica knows as candidate or leader, and forgets as follower.
+\* Resets the volatile state that r has as a candidate or leader.
 Lead(r, newPhase, newBallot, newVotes, newBarrier, newWaits) ==
   /\ phase' = [phase EXCEPT ![r] = newPhase]
   /\ ballot' = [ballot EXCEPT ![r] = newBallot]
@@ -260,8 +281,9 @@ Lead(r, newPhase, newBallot, newVotes, newBarrier, newWaits) ==
 
 Follow(r) == Lead(r, "follower", 0, {}, 0, {})
 
-\* In one durable step r enters an epoch with this log, which is chosen whole:
-\* after a crash the log tells that, whatever the items have kept.
+\* In one durable step, r enters an epoch with newLog, all of which is chosen.
+\* `kept` advances too, because after a crash the log itself shows that these
+\* slots are chosen, however far the stored items lag.
 Enter(r, newEpoch, newMembers, newOpened, newLog) ==
   /\ epoch' = [epoch EXCEPT ![r] = newEpoch]
   /\ members' = [members EXCEPT ![r] = newMembers]
@@ -274,8 +296,8 @@ Enter(r, newEpoch, newMembers, newOpened, newLog) ==
   /\ grants' = [grants EXCEPT ![r] = {}]
   /\ Follow(r)
 
-\* r learns that n slots are chosen.  If the last is a stop sign, its epoch
-\* has ended, and r enters the next.
+\* r learns that n slots are chosen. If the last of them is a stop sign, r
+\* enters the next epoch.
 Learn(r, n) ==
   IF Stopped(SubSeq(log[r], 1, n), opened[r])
   THEN /\ Enter(r, epoch[r] + 1, Plan[log[r][n]].members, n, log[r])
@@ -310,8 +332,8 @@ TypeOK ==
   /\ \A r \in Replica : grants[r] \subseteq Grants /\ waits[r] \subseteq Grants
   /\ held \in [Replica -> [Replica -> 0 .. Lease]]
 
-\* Leader leads the first epoch, holds the lease, and all its members have
-\* joined.  The others are in no epoch yet.
+\* Leader leads the first epoch and holds the lease, and all members have joined
+\* its ballot. The other replicas are not in any epoch yet.
 Init ==
   LET b == Min(Ballot)
       old == [r \in Replica |-> r \in First]
@@ -342,15 +364,15 @@ Init ==
       /\ waits = [r \in Replica |-> {}]
 
 -------------------------------------------------------------------------------
-(* Changes of the members *)
+\* Membership changes
 
-\* No zone holds a quorum of these members.
+\* No single zone holds a quorum of the members S.
 Spread(S) == \A q \in S : ~IsQuorum({p \in S : Zone[p] = Zone[q]}, S)
 
 KeepsSpread(before, after) == Spread(before) => Spread(after)
 
-\* The serving leader proposes the plan that was made for its epoch, as the
-\* last entry of it.
+\* A serving leader proposes change p as the last entry of its epoch. The change
+\* must have been planned for this epoch.
 Reconfigure(r, p) ==
   /\ Settled(r)
   /\ Lease > 0 => HasLease(r)
@@ -364,8 +386,9 @@ Reconfigure(r, p) ==
   /\ Send({[type |-> "accept", bal |-> ballot[r], slot |-> Len(log[r]) + 1,
             cmd |-> p]})
 
-\* Whoever has entered an epoch tells its members: how it began, and the log
-\* after slot n, which must be there; that it began, in any case.
+\* A replica that has entered an epoch announces it to the members, and includes
+\* the entries from slot n + 1 up to the change that began the epoch. It must
+\* still hold those entries, but may always send an announcement with none.
 Announce(r, n) ==
   /\ alive[r]
   /\ epoch[r] > 1
@@ -376,9 +399,10 @@ Announce(r, n) ==
   /\ Send({[type |-> "epoch", epoch |-> epoch[r], members |-> members[r],
             start |-> n, entries |-> SubSeq(log[r], n + 1, opened[r])]})
 
-\* A member enters the epoch once it holds the whole chosen log: it must know
-\* the slots before the copy to be chosen, and takes the rest from the copy.
-\* Where it knows of more than the copy tells, that epoch is over.
+\* A member enters an announced epoch once it can assemble the whole chosen log.
+\* Its own commit index must cover the slots that the announcement omits. If it
+\* has already committed more slots than the announcement covers, the
+\* announcement is stale and is ignored.
 Install(r) ==
   /\ alive[r]
   /\ \E m \in msgs :
@@ -395,8 +419,8 @@ Install(r) ==
 -------------------------------------------------------------------------------
 (* Truncation *)
 
-\* What r knows to be chosen becomes durable: its items hold it, or a record of
-\* its commit.
+\* r makes its commit index durable, either with its items or in a separate
+\* record.
 Keep(r) ==
   /\ alive[r]
   /\ r \in Keeping
@@ -406,7 +430,7 @@ Keep(r) ==
                  first, commit, grants>>
   /\ Send({})
 
-\* A member drops slots that all members of its epoch have kept.
+\* A member drops slots that the durable commit index of every member covers.
 Truncate(r) ==
   /\ alive[r]
   /\ r \in Keeping
@@ -418,10 +442,11 @@ Truncate(r) ==
                       configVars, kept, commit, grants>>
        /\ Send({})
 
-\* Who is in no epoch takes over what q knows to be chosen: the slots that q
-\* still has, since another member may need them, and for those before them its
-\* items, or nothing where it keeps the log alone.  A copy that reaches into
-\* the epoch of q tells how that began: a member of it enters it at once.
+\* A replica r that is not in any epoch copies the committed state of q. It
+\* copies all slots that q still has, because another member may need them. A
+\* storage replica also copies the items that cover the earlier slots. If r is a
+\* member of q's epoch and the copy includes the change that began it, r enters
+\* that epoch at once.
 Copy(r, q) ==
   /\ alive[r]
   /\ alive[q]
@@ -443,9 +468,9 @@ Copy(r, q) ==
        /\ Send({})
 
 -------------------------------------------------------------------------------
-(* Elections, within an epoch: as in Replication *)
+\* Elections within an epoch, as in Replication
 
-\* A storage replica wants to lead its epoch.
+\* A storage replica becomes a candidate in its epoch.
 StartElection(r, b) ==
   /\ Takes(r, b)
   /\ r \in Storage
@@ -457,8 +482,8 @@ StartElection(r, b) ==
                  commit, grants>>
   /\ Send({[type |-> "prepare", bal |-> b, commit |-> commit[r]]})
 
-\* A member of the epoch promises, and tells its log and its grants.  What it
-\* has dropped the candidate knows to be chosen, as all members do.
+\* A member promises the ballot and reports its log and its grants. It omits the
+\* slots that it has dropped, which every member has already committed.
 Promise(r) ==
   \E m \in msgs :
     /\ m.type = "prepare"
@@ -477,17 +502,17 @@ Promise(r) ==
                           keptVars, commit, grants>>
            /\ Send({answer})
 
-\* The member knew these slots to be chosen when it promised, and those that
-\* the leader has dropped since.
+\* The message omits the slots that the member had committed when it promised
+\* (`known`), and any that the leader has dropped since.
 JoinMessage(b, member, known, commands) ==
   LET start == Max({known, first[Owner[b]]})
   IN  [type |-> "join", bal |-> b, to |-> member, start |-> start,
        entries |-> SubSeq(commands, start + 1, Len(commands))]
 
-\* A candidate counts a promise.  With a quorum of its epoch it takes over the
-\* best log whole; what that leaves out it must know to be chosen.  A no-op is
-\* its barrier, unless the log ends with a stop sign: nothing is proposed after
-\* that, and it is the barrier itself.
+\* A candidate counts a promise. Once it has a quorum of its epoch, it adopts
+\* the best log whole. Its own commit index must cover the prefix that the
+\* promise omits. It appends a no-op as its barrier, unless the log ends with a
+\* stop sign, which nothing may follow and which then serves as the barrier.
 ReceivePromise(r) ==
   /\ alive[r]
   /\ \E m \in msgs :
@@ -533,7 +558,8 @@ ReceivePromise(r) ==
 AcceptedMessage(r, b, length) ==
   [type |-> "accepted", bal |-> b, from |-> r, length |-> length]
 
-\* A member joins: its whole unchosen suffix becomes the inherited one.
+\* A member joins the ballot, replacing its whole unchosen suffix with the
+\* leader's.
 Join(r) ==
   \E m \in msgs :
     /\ m.type = "join"
@@ -555,9 +581,9 @@ Join(r) ==
                    /\ Send({AcceptedMessage(r, m.bal, Len(joined))})
 
 -------------------------------------------------------------------------------
-(* Replication, within an epoch *)
+\* Log replication within an epoch
 
-\* The leader takes a write, unless its epoch ends.
+\* The leader appends a client write, unless its log ends with the stop sign.
 Put(r, c) ==
   /\ alive[r]
   /\ phase[r] = "leader"
@@ -571,8 +597,8 @@ Put(r, c) ==
   /\ Send({[type |-> "accept", bal |-> ballot[r], slot |-> Len(log[r]) + 1,
             cmd |-> c]})
 
-\* A member of the ballot accepts its next slot, in order only, or answers
-\* again for a slot that it holds.
+\* A member that has joined the ballot accepts the next slot in order, or
+\* repeats its acknowledgement for a slot that it already holds.
 Accept(r) ==
   \E m \in msgs :
     /\ m.type = "accept"
@@ -587,7 +613,7 @@ Accept(r) ==
                    configVars, keptVars, commit, grants>>
     /\ Send({AcceptedMessage(r, m.bal, Max({m.slot, Len(log[r])}))})
 
-\* The leader learns how far a member holds its log.
+\* The leader records how much of its log a member has acknowledged.
 ReceiveAccepted(r) ==
   /\ alive[r]
   /\ phase[r] = "leader"
@@ -601,9 +627,10 @@ ReceiveAccepted(r) ==
                       commit, grants>>
        /\ Send({})
 
-\* The leader sees that a quorum holds its barrier and what follows.  It waits
-\* for all older leases first, unless its log ends the epoch: then nobody
-\* serves in it any more.  With the stop sign chosen it enters the next epoch.
+\* The leader commits the slots that a quorum holds, provided that they include
+\* its barrier. It first waits for all older leases to expire, unless its log
+\* ends with the stop sign, in which case no leader serves in this epoch any
+\* more. Committing the stop sign takes it into the next epoch.
 Commit(r) ==
   /\ alive[r]
   /\ phase[r] = "leader"
@@ -615,7 +642,7 @@ Commit(r) ==
   /\ UNCHANGED environmentVars
   /\ Send({[type |-> "commit", bal |-> ballot[r], slot |-> Chosen(r)]})
 
-\* A member of the ballot learns what is chosen.
+\* A member that has joined the ballot learns the leader's commit index.
 LearnCommit(r) ==
   \E m \in msgs :
     /\ m.type = "commit"
@@ -631,7 +658,8 @@ LearnCommit(r) ==
 -------------------------------------------------------------------------------
 (* The lease *)
 
-\* The leader asks for a lease, and counts it from now.  It grants to itself.
+\* The leader requests a lease renewal and starts its timer now. It also grants
+\* the lease to itself.
 Renew(r) ==
   /\ Lease > 0
   /\ r \in Renewing
@@ -648,7 +676,7 @@ Renew(r) ==
                  commit>>
   /\ Send({[type |-> "renew", bal |-> ballot[r], left |-> Lease]})
 
-\* A member grants the lease only to the ballot it has promised.
+\* A member grants a lease only to the ballot that it has promised.
 Grant(r) ==
   \E m \in msgs :
     /\ m.type = "renew"
@@ -662,7 +690,8 @@ Grant(r) ==
                    keptVars, commit>>
     /\ Send({[type |-> "grant", bal |-> m.bal, from |-> r, left |-> m.left]})
 
-\* The leader may count on a grant for what is left since it asked.
+\* The leader may rely on a grant for the time that remains, measured from when
+\* it sent the request.
 ReceiveGrant(r) ==
   /\ alive[r]
   /\ phase[r] = "leader"
@@ -676,7 +705,7 @@ ReceiveGrant(r) ==
                       commit, grants>>
        /\ Send({})
 
-\* The serving leader answers a read from what it knows to be chosen.
+\* A serving leader answers a strong read from its committed log.
 StrongRead(r) ==
   /\ Serving(r)
   /\ UNCHANGED vars
@@ -684,6 +713,7 @@ StrongRead(r) ==
 -------------------------------------------------------------------------------
 (* The environment *)
 
+\* Older ages a set of grants by one tick, and Sooner does so for one timer.
 Older(S) == {[g EXCEPT !.left = @ - 1] : g \in {h \in S : h.left > 1}}
 Sooner(n) == IF n > 0 THEN n - 1 ELSE 0
 
@@ -704,8 +734,8 @@ Advance ==
       /\ msgs' = {m \in (msgs \ about)
                     \cup {[m EXCEPT !.left = @ - 1] : m \in about} : Useful(m)'}
 
-\* A replica crashes: its configuration, promise and log are durable, and what
-\* it has kept to be chosen.
+\* A replica crashes. Its configuration, promise, log and durable commit index
+\* survive.
 Crash(r) ==
   /\ alive[r]
   /\ r \in Crashable
@@ -718,7 +748,8 @@ Crash(r) ==
   /\ UNCHANGED <<made, lin, configVars, keptVars, acceptorVars>>
   /\ Send({})
 
-\* It comes back, and behaves as if it had just granted a lease to anybody.
+\* A replica restarts. It no longer knows which leases it granted, so it acts as
+\* if it had just granted one to every ballot (written as ballot 0).
 Restart(r) ==
   /\ ~alive[r]
   /\ alive' = [alive EXCEPT ![r] = TRUE]
@@ -755,7 +786,8 @@ Next ==
 
 Spec == Init /\ [][Next]_vars
 
-\* Everything that needs no fault and no whim goes on; plans are tried again.
+\* Weak fairness for the steps that progress needs, including retries of planned
+\* changes. Faults, writes and truncation need never happen.
 Fairness ==
   /\ \A r \in Replica :
        /\ \A p \in Change : WF_vars(Reconfigure(r, p))
@@ -781,7 +813,7 @@ FairSpec == Spec /\ Fairness
 -------------------------------------------------------------------------------
 (* Properties *)
 
-\* The slots of the changes in a sequence of commands.
+\* The slots of `commands` that hold membership changes.
 ChangeSlots(commands) == {i \in DOMAIN commands : commands[i] \in Change}
 
 \* The members of the epoch in which the last of these commands was chosen.
@@ -789,56 +821,57 @@ MembersFor(commands) ==
   LET before == ChangeSlots(commands) \ {Len(commands)}
   IN  IF before = {} THEN First ELSE Plan[commands[Max(before)]].members
 
-\* Of all leaders of all epochs at most one serves.
+\* At most one leader is serving, across all epochs.
 OneServingLeaderInv ==
   \A r, q \in Replica : Serving(r) /\ Serving(q) => r = q
 
-\* A serving leader knows everything that anybody has seen.
+\* A serving leader has committed everything that any leader has committed.
 FreshLeaderInv ==
   \A r \in Replica : Serving(r) => commit[r] >= Len(lin)
 
 LogReplicaInv == \A r \in Replica \ Storage : phase[r] = "follower"
 
-\* What a replica takes for chosen is what was seen, in the order it was seen.
+\* Every replica's committed log is a prefix of the linearization.
 AgreementInv ==
   \A r \in Replica : IsPrefix(SubSeq(log[r], 1, commit[r]), lin)
 
-\* What was seen is held by a quorum of those that chose it.
+\* The committed log is held by a quorum of the epoch that chose its last entry.
 DurableInv ==
   IsQuorum({r \in Replica : IsPrefix(lin, log[r])}, MembersFor(lin))
 
-\* Once a group has been spread, what was seen is held in two zones, by members
-\* that chose it.
+\* Once a group has had a configuration in which no zone holds a quorum, the
+\* committed log is held in two zones by members of the epoch that chose its
+\* last entry.
 TwoZonesInv ==
   LET holders == {r \in MembersFor(lin) : IsPrefix(lin, log[r])}
   IN  (\E n \in 0 .. Len(lin) : Spread(MembersFor(SubSeq(lin, 1, n))))
         => Cardinality({Zone[r] : r \in holders}) >= 2
 
-\* Logs of one ballot are one log, each as far as it goes, across epochs too.
+\* Of any two logs of the same ballot, one is a prefix of the other.
 OneLogInv ==
   \A r, q \in Replica :
     logBallot[r] = logBallot[q]
       => IsPrefix(log[r], log[q]) \/ IsPrefix(log[q], log[r])
 
-\* An epoch ends with its change: nothing in a log of it follows that.
+\* No log has an entry after the stop sign of its current epoch.
 LastEntryInv ==
   \A r \in Replica : epoch[r] > 0 =>
     {i \in ChangeSlots(log[r]) : i > opened[r]} \subseteq {Len(log[r])}
 
-\* A replica promises and holds ballots of the epoch it is in, no other: so
-\* no quorum of an epoch promises or accepts once a quorum has left it.
+\* A replica's promise and log belong to ballots of its current epoch. Once a
+\* quorum has left an epoch, no quorum can therefore promise or accept in it.
 SealedInv ==
   \A r \in Replica :
     EpochOf(promised[r]) = epoch[r] /\ EpochOf(logBallot[r]) = epoch[r]
 
-\* Who takes part in no epoch answers nothing.
+\* A replica that is not a member of its epoch promises and accepts nothing.
 RetiredInv ==
   \A r \in Replica :
     r \notin members[r] =>
       promised[r] = Base(epoch[r]) /\ logBallot[r] = Base(epoch[r])
 
-\* Who takes part in an epoch holds all that was chosen before it: a change
-\* for each epoch, and what they ended.
+\* A replica in an epoch holds everything that was chosen before that epoch,
+\* including one membership change for each earlier epoch.
 CaughtUpInv ==
   \A r \in Replica :
     LET before == SubSeq(log[r], 1, opened[r])
@@ -846,28 +879,29 @@ CaughtUpInv ==
         /\ epoch[r] > 0 => /\ Len(before) = opened[r]
                             /\ Cardinality(ChangeSlots(before)) = epoch[r] - 1
 
-\* A replica drops only what it has kept, and keeps only what it knows.
+\* A replica drops only durably committed slots, and its durable commit index
+\* never exceeds its commit index.
 DroppedInv ==
   \A r \in Replica : first[r] <= kept[r] /\ kept[r] <= commit[r]
 
-\* No member of an epoch needs a slot that a fellow member has dropped.
+\* No member of an epoch needs a slot that another member has dropped.
 NeededInv ==
   \A r \in Replica : \A q \in members[r] :
     epoch[q] > 0 => first[r] <= kept[q]
 
-\* A change replaces one member of the configuration it was made for.
+\* Each committed change removes at most one member.
 OneByOneInv ==
   \A i \in ChangeSlots(lin) :
     Cardinality(MembersFor(SubSeq(lin, 1, i)) \ Plan[lin[i]].members) <= 1
 
-\* What was seen is only ever added to.
+\* The linearization only grows.
 AppendOnlyProp == [][IsPrefix(lin, lin')]_vars
 
-\* What was kept stays kept.
+\* A durable commit index never decreases.
 KeptProp == [][\A r \in Replica : kept[r] <= kept'[r]]_vars
 
-\* Once faults stop, all plans that can be are carried out, somebody leads the
-\* last epoch with a quorum of it, and all its members are in it.
+\* Once faults stop, every epoch with a planned change ends, all members enter
+\* the final epoch, and that epoch has an established leader.
 HealedProp ==
   <>[](\E r \in Replica :
          /\ Settled(r)
