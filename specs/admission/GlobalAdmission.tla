@@ -1,35 +1,37 @@
 -------------------------- MODULE GlobalAdmission --------------------------
 (***************************************************************************)
-(* Global admission control of one table: a server keeps the table's token *)
-(* bucket, routers spend tokens they were granted, and ask for more when   *)
-(* they run out or when their tokens expire.  The server is ephemeral: it  *)
-(* may restart at any time and forgets everything, so a restarted server   *)
-(* starts full as long as its budget of restarts lasts, empty afterwards.  *)
-(* Source: the DynamoDB paper of USENIX ATC 2022, section 4.3.             *)
+(* Global admission control for one table. A server holds the table's      *)
+(* token bucket. Request routers spend the tokens that it grants them, and *)
+(* ask for more when their tokens run low or expire. The server has no     *)
+(* durable state and may restart at any time. It restarts with a full      *)
+(* bucket while a budget of restarts lasts, and with an empty one after    *)
+(* that. Source: the DynamoDB paper of USENIX ATC 2022, section 4.3.       *)
 (*                                                                         *)
-(* Messages may be lost (never received), delayed, reordered, and grants   *)
-(* repeated: a message stays in the set until its life ends.  Left out,    *)
-(* and why that is safe:                                                   *)
-(*  - Requests that arrive twice.  The set drops a request once it was     *)
-(*    granted.  A server that grants it again only takes more from its     *)
-(*    bucket: the router credits one grant for each request.               *)
-(*  - Request numbers.  A router asks at most once in a unit of time, so   *)
-(*    the age of a request tells it from the router's others: code sends a *)
-(*    number, and the age stands for it here, which keeps states finite.   *)
-(*  - Renewing the budget of restarts, which begins a new window for it.   *)
+(* A message stays in the network until it expires. Messages may thus be   *)
+(* lost, delayed or reordered, and grants may be duplicated.               *)
+(*                                                                         *)
+(* Omitted, and why that is safe:                                          *)
+(* - Duplicate requests. A request leaves the network once it is granted.  *)
+(*   Granting it again would only take more tokens from the server's       *)
+(*   bucket, because a router credits one grant per request.               *)
+(* - Request numbers, which the code sends. A router asks at most once per *)
+(*   time unit, so the age of a request identifies it. Using the age keeps *)
+(*   the state space finite.                                               *)
+(* - Renewal of the restart budget, which just starts a new window to      *)
+(*   which the bound on restarts applies.                                  *)
 (***************************************************************************)
 EXTENDS Integers, FiniteSets
 
 CONSTANTS
-  Routers,        \* set of names
-  Costs,          \* what one request may cost, in tokens
-  Rate,           \* tokens the table is provisioned for in a unit of time
-  BucketCap,      \* the most the server's bucket holds
-  Chunk,          \* the most tokens of one grant
-  LowWater,       \* a router with fewer tokens asks for more
-  Lifetime,       \* units of time, from asking, that granted tokens live
-  AskInterval,    \* units of time from one request of a router to the next
-  RestartBudget   \* how many restarts may begin with a full bucket
+  Routers,        \* the names of the request routers
+  Costs,          \* the possible costs of a request, in tokens
+  Rate,           \* the table's provisioned tokens per time unit
+  BucketCap,      \* the capacity of the server's bucket
+  Chunk,          \* the maximum number of tokens in one grant
+  LowWater,       \* a router with fewer tokens than this asks for more
+  Lifetime,       \* time units after a request at which its tokens expire
+  AskInterval,    \* the minimum time between two requests of a router
+  RestartBudget   \* the number of restarts that may begin with a full bucket
 
 ASSUME LimitsAssumption ==
   /\ Rate >= 1 /\ BucketCap >= 1 /\ RestartBudget >= 0
@@ -38,8 +40,9 @@ ASSUME LimitsAssumption ==
   /\ \A c \in Costs : c \in 1..LowWater
 
 (***************************************************************************)
-(* Request: router `router` asks.  Grant: the server gives it `tokens`.    *)
-(* `life` is how long the request still lives, counted from its sending.   *)
+(* A Request asks the server for tokens for `router`, and a Grant gives    *)
+(* that router `tokens`. `life` is the time until the request expires,     *)
+(* which counts down from Lifetime when the request is sent.               *)
 (***************************************************************************)
 Message ==
   [type : {"Request"}, router : Routers, life : 1..Lifetime]
@@ -47,15 +50,17 @@ Message ==
   [type : {"Grant"}, router : Routers, life : 1..Lifetime, tokens : 1..Chunk]
 
 VARIABLES
-  bucket,        \* 0..BucketCap: the table's tokens, at the server
-  restartsLeft,  \* 0..RestartBudget: kept by whoever starts the servers
-  tokens,        \* [Routers -> 0..Chunk] what a router may still spend
-  life,          \* [Routers -> 0..Lifetime] how long it may spend them
-  asked,         \* [Routers -> 0..Lifetime] life of its last request
-  waiting,       \* [Routers -> BOOLEAN] that request is not answered yet
-  messages,      \* set of messages that may still be received
-  spent          \* auxiliary: the greatest excess over Rate that routers
-                 \* spent in any window that ends now
+  bucket,        \* 0..BucketCap: the tokens in the server's bucket
+  restartsLeft,  \* 0..RestartBudget: the remaining budget, which is tracked by
+                 \* the process that starts the servers
+  tokens,        \* [Routers -> 0..Chunk]: the router's unspent tokens
+  life,          \* [Routers -> 0..Lifetime]: the time until they expire
+  asked,         \* [Routers -> 0..Lifetime]: the time until the router's latest
+                 \* request expires
+  waiting,       \* [Routers -> BOOLEAN]: that request is still unanswered
+  messages,      \* the messages in the network
+  spent          \* history variable: the most by which spending has exceeded
+                 \* Rate in any time window that ends now
 
 vars == <<bucket, restartsLeft, tokens, life, asked, waiting, messages, spent>>
 
@@ -83,15 +88,16 @@ Init ==
   /\ spent = 0
 
 -----------------------------------------------------------------------------
-(* Router r may ask: it runs low, no request is open or too recent. *)
+\* Router r is low on tokens, and its last request is neither unanswered nor too
+\* recent.
 MayAsk(r) ==
   /\ tokens[r] < LowWater
   /\ ~waiting[r]
   /\ asked[r] <= Lifetime - AskInterval
 
 (***************************************************************************)
-(* Router r, which runs low, asks the server for tokens.  What they may    *)
-(* live is counted from here, before any server could grant them.          *)
+(* Router r asks the server for tokens. Their lifetime starts now, before  *)
+(* the server can grant them.                                              *)
 (***************************************************************************)
 Ask(r) ==
   /\ MayAsk(r)
@@ -102,8 +108,8 @@ Ask(r) ==
   /\ UNCHANGED <<bucket, restartsLeft, tokens, life, spent>>
 
 (***************************************************************************)
-(* The server receives a request of r and grants a chunk, or what it has.  *)
-(* With an empty bucket it leaves the request until tokens come.           *)
+(* The server receives a request from r and grants Chunk tokens, or as     *)
+(* many as it has. If its bucket is empty, the request waits for a refill. *)
 (***************************************************************************)
 Grant(r) ==
   /\ bucket > 0
@@ -117,9 +123,9 @@ Grant(r) ==
   /\ UNCHANGED <<restartsLeft, tokens, life, asked, waiting, spent>>
 
 (***************************************************************************)
-(* Router r receives the grant it waits for.  It replaces what is left of  *)
-(* the one before, which is less than LowWater, so that all tokens of a    *)
-(* router expire together.                                                 *)
+(* Router r receives the grant that it is waiting for. The grant replaces  *)
+(* r's remaining tokens, which are fewer than LowWater, so that all of a   *)
+(* router's tokens expire together.                                        *)
 (***************************************************************************)
 ReceiveGrant(r) ==
   /\ waiting[r]
@@ -131,7 +137,7 @@ ReceiveGrant(r) ==
   /\ waiting' = [waiting EXCEPT ![r] = FALSE]
   /\ UNCHANGED <<bucket, restartsLeft, asked, messages, spent>>
 
-(* Router r admits a request that its tokens cover. *)
+\* Router r admits a client request of cost c and pays for it.
 Spend(r, c) ==
   /\ tokens[r] >= c
   /\ tokens' = [tokens EXCEPT ![r] = @ - c]
@@ -140,8 +146,8 @@ Spend(r, c) ==
   /\ UNCHANGED <<bucket, restartsLeft, asked, waiting, messages>>
 
 (***************************************************************************)
-(* Router r refuses a request that its tokens do not cover, but never      *)
-(* before it has asked for more.                                           *)
+(* Router r rejects a client request for which it lacks tokens, but only   *)
+(* after it has asked for more.                                            *)
 (***************************************************************************)
 Throttle(r, c) ==
   /\ tokens[r] < c
@@ -149,8 +155,9 @@ Throttle(r, c) ==
   /\ UNCHANGED vars
 
 (***************************************************************************)
-(* The server stops, and another takes its place on the ring.  It knows    *)
-(* nothing of what was granted: it starts full on the budget, else empty.  *)
+(* The server stops and another takes its place on the hash ring. The new  *)
+(* server knows nothing of earlier grants. It starts with a full bucket if *)
+(* the restart budget allows, and otherwise with an empty one.             *)
 (***************************************************************************)
 Restart ==
   /\ bucket' = IF restartsLeft > 0 THEN BucketCap ELSE 0
@@ -158,8 +165,8 @@ Restart ==
   /\ UNCHANGED <<tokens, life, asked, waiting, messages, spent>>
 
 (***************************************************************************)
-(* One unit of time passes: the server refills its bucket, tokens and      *)
-(* requests of routers age and expire, and so do messages.                 *)
+(* One time unit passes. The server refills its bucket, and tokens,        *)
+(* requests and messages age and may expire.                               *)
 (***************************************************************************)
 Advance ==
   /\ bucket' = Min(BucketCap, bucket + Rate)
@@ -184,9 +191,9 @@ Next ==
 Spec == Init /\ [][Next]_vars
 
 (***************************************************************************)
-(* Time passes, a router that runs low asks, and whoever tries again and   *)
-(* again gets through: the server's queue is fair, and a message that is   *)
-(* sent often enough arrives.                                              *)
+(* Time passes, a router that is low on tokens asks for more, and a router *)
+(* that keeps asking is eventually served. That is, the server's queue is  *)
+(* fair, and a message that is sent often enough arrives.                  *)
 (***************************************************************************)
 Fairness ==
   /\ WF_vars(Advance)
@@ -198,18 +205,22 @@ FairSpec == Spec /\ Fairness
 
 -----------------------------------------------------------------------------
 (***************************************************************************)
-(* The bound of a window.  In a window of t units, routers spend at most   *)
-(* what was granted in it and in the Lifetime - 1 units before it, for a   *)
-(* token granted earlier has expired:                                      *)
+(* The bound on spending. In a window of t time units, routers can spend   *)
+(* only tokens granted during it or in the Lifetime - 1 units before it,   *)
+(* because earlier tokens have expired. That is at most                    *)
+(*                                                                         *)
 (*   BucketCap + Rate * (t + Lifetime - 1) + full restarts * BucketCap.    *)
-(* `spent` is the greatest excess over Rate * t of all windows.            *)
+(*                                                                         *)
+(* WindowBound is this amount minus Rate * t, and `spent` is the greatest  *)
+(* excess over Rate * t of any window that ends now.                       *)
 (***************************************************************************)
 WindowBound ==
   BucketCap + Rate * (Lifetime - 1) + (RestartBudget - restartsLeft) * BucketCap
 
 WindowInv == spent <= WindowBound
 
-(* What routers hold and what is still coming to them obeys it too. *)
+\* The tokens that the routers in S hold or are about to receive. By
+\* OutstandingInv, the bound would hold even if all of them were spent now.
 RECURSIVE Held(_)
 Held(S) ==
   IF S = {} THEN 0
@@ -224,23 +235,24 @@ Held(S) ==
 
 OutstandingInv == spent + Held(Routers) <= WindowBound
 
-(* A request has one grant at most, so that crediting one is crediting it. *)
+\* Each request has at most one grant, so a router's credit is unambiguous.
 OneGrantInv ==
   \A m, n \in messages :
     (/\ m.type = "Grant" /\ n.type = "Grant"
      /\ m.router = n.router /\ m.life = n.life) => m = n
 
-(* Tokens live no longer than the request that brought them. *)
+\* A router holds tokens exactly while their timer is running, so tokens never
+\* outlive the request that obtained them.
 ExpiryInv ==
   \A r \in Routers : (tokens[r] > 0) = (life[r] > 0)
 
-(* A router refuses only while it waits for tokens, or has just asked. *)
+\* A router throttles only while it awaits a grant or has just asked for one.
 WorkConservingInv ==
   \A r \in Routers, c \in Costs :
     ENABLED Throttle(r, c) =>
       (waiting[r] \/ asked[r] > Lifetime - AskInterval)
 
-(* No router starves, unless the server restarts for ever. *)
+\* No router starves, unless the server restarts infinitely often.
 NoStarvationProp ==
   \A r \in Routers : []<>(tokens[r] > 0) \/ []<><<Restart>>_vars
 =============================================================================

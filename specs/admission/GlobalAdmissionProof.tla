@@ -19,11 +19,11 @@ ASSUME TypeAssumption ==
   /\ Lifetime \in Nat /\ AskInterval \in Nat
 
 (***************************************************************************)
-(* Refills[k] is what the bucket has gained since the request for a token  *)
-(* that lives k more units.  Stating this product as a recurrence keeps    *)
-(* AgeInv linear, and leads the solver from k to k + 1.  The assumption    *)
-(* restricts no other constant, because RefillsSolution always satisfies   *)
-(* it.                                                                     *)
+(* Refills[k] is the number of tokens that the bucket has gained since the *)
+(* request for a token that expires in k time units. Stating this product  *)
+(* as a recurrence keeps AgeInv linear, and leads the solver from k to     *)
+(* k + 1. The assumption restricts no other constant, because              *)
+(* RefillsSolution always satisfies it.                                    *)
 (***************************************************************************)
 CONSTANT Refills
 
@@ -35,7 +35,7 @@ ASSUME RefillsAssumption ==
   /\ Refills[1] = Rate * (Lifetime - 1)
   /\ \A k \in 1..Lifetime - 1 : Refills[k] = Refills[k + 1] + Rate
 
-(* What restarts with a full bucket have added. *)
+\* The tokens added by restarts with a full bucket.
 Restocked == (RestartBudget - restartsLeft) * BucketCap
 
 (* TypeOK implies this, but only by nonlinear reasoning. *)
@@ -56,7 +56,8 @@ InTransit(r) ==
                                   /\ m.life = asked[r]}
   IN IF coming = {} THEN 0 ELSE (CHOOSE m \in coming : TRUE).tokens
 
-(* Tokens of the routers S, held or in transit, that live k units or more. *)
+\* The tokens, held or in transit, of the routers in S that remain valid for at
+\* least k time units.
 RECURSIVE Outstanding(_, _)
 Outstanding(S, k) ==
   IF S = {} THEN 0

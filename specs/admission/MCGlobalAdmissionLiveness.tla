@@ -1,4 +1,5 @@
 --------------------- MODULE MCGlobalAdmissionLiveness ---------------------
-(* Under fairness no router starves, unless the server restarts for ever.  *)
+\* Checks that, under fairness, neither of two routers starves unless the server
+\* restarts infinitely often.
 EXTENDS GlobalAdmission
 =============================================================================

@@ -1,5 +1,5 @@
 --------------------- MODULE MCGlobalAdmissionLowWater ---------------------
-(* Requests of several sizes: routers ask before they run out, and a grant *)
-(* replaces what is left of the one before.                                *)
+\* A model with requests of different costs. Routers ask for tokens before they
+\* run out, and a new grant replaces the remainder of the previous one.
 EXTENDS GlobalAdmission
 =============================================================================

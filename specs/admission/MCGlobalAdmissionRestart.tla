@@ -1,4 +1,5 @@
 --------------------- MODULE MCGlobalAdmissionRestart ---------------------
-(* The server restarts at any time; one restart may begin full.            *)
+\* A model in which the server may restart at any time, and one restart may
+\* begin with a full bucket.
 EXTENDS GlobalAdmission
 =============================================================================

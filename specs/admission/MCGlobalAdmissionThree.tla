@@ -1,4 +1,4 @@
 ---------------------- MODULE MCGlobalAdmissionThree ----------------------
-(* Three routers, with small grants, compete for one bucket.               *)
+\* A model in which three routers compete for one bucket, with small grants.
 EXTENDS GlobalAdmission
 =============================================================================

@@ -1,5 +1,6 @@
 ----------------------- MODULE MCGlobalAdmissionTwo -----------------------
-(* Two routers that together may hold more than the rate of the time a     *)
-(* token lives: the window's bound, repeated grants, expiry.               *)
+\* A model with two routers that together can hold more tokens than the table
+\* earns in one token lifetime. It exercises the bound on spending, duplicate
+\* grants and expiry.
 EXTENDS GlobalAdmission
 =============================================================================

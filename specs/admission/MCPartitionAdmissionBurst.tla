@@ -1,5 +1,5 @@
 --------------------- MODULE MCPartitionAdmissionBurst ---------------------
-(* Two partitions share one node: bursts, ceilings, the node's debt, and   *)
-(* refills that credit two units of time at once.                          *)
+\* A model in which two partitions share one node. It exercises bursts,
+\* ceilings, the node's debt, and refills that cover two time units at once.
 EXTENDS PartitionAdmission
 =============================================================================

@@ -1,5 +1,5 @@
 --------------------- MODULE MCPartitionAdmissionKinds ---------------------
-(* Reads and writes of one partition: buckets of their own, and only the   *)
-(* writes reach the follower.                                              *)
+\* A model with reads and writes on one partition. Each kind has its own
+\* buckets, and only writes put load on the follower.
 EXTENDS PartitionAdmission
 =============================================================================

@@ -1,4 +1,5 @@
 ------------------- MODULE MCPartitionAdmissionLiveness -------------------
-(* Under fairness every partition is served, and every debt ends.          *)
+\* Checks that, under fairness, every partition is served and every node
+\* recovers from debt once bursts stop.
 EXTENDS PartitionAdmission
 =============================================================================

@@ -1,6 +1,6 @@
 -------------------- MODULE MCPartitionAdmissionMembers --------------------
-(* Two nodes, each with the leader of one partition and the follower of    *)
-(* the other: write bursts that need both nodes, on reports that may be    *)
-(* out of date.                                                            *)
+\* A model with two nodes, each hosting the leader of one partition and the
+\* follower of the other. A write burst needs tokens on both nodes, and relies
+\* on capacity reports that may be stale.
 EXTENDS PartitionAdmission
 =============================================================================

@@ -1,4 +1,5 @@
 --------------------- MODULE MCPartitionAdmissionThree ---------------------
-(* A group of three: a write burst needs tokens of both followers.         *)
+\* A model with three replicas of one partition, in which a write burst needs
+\* tokens on the nodes of both followers.
 EXTENDS PartitionAdmission
 =============================================================================

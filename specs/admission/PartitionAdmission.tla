@@ -1,45 +1,47 @@
 ------------------------- MODULE PartitionAdmission -------------------------
 (***************************************************************************)
-(* Admission of requests by the storage nodes: every partition has, for    *)
-(* each kind of request, an allocated bucket, a burst bucket of unused     *)
-(* capacity, and a ceiling it may never exceed; every node has a bucket    *)
-(* for all the replicas it hosts.  Source: the DynamoDB paper of USENIX    *)
-(* ATC 2022, sections 4.1 to 4.3.                                          *)
+(* Admission control on the storage nodes. For each kind of request, a     *)
+(* partition has three token buckets: its allocated (provisioned) share, a *)
+(* burst bucket that saves unused share, and a ceiling that enforces its   *)
+(* hard limit. Each node also has one bucket for all the replicas that it  *)
+(* hosts. Source: the DynamoDB paper of USENIX ATC 2022, sections 4.1 to   *)
+(* 4.3.                                                                    *)
 (*                                                                         *)
-(* A request is admitted from allocated tokens, whatever the node's bucket *)
-(* says: the node is provisioned for the sum of what it allocated, so its  *)
-(* bucket may go into a bounded debt.  Otherwise it is admitted from burst *)
-(* tokens if the node has tokens too and, for a write, if every follower   *)
-(* reported tokens.  A burst leaves room under the ceiling for the         *)
-(* allocated tokens.                                                       *)
+(* A request that the allocated tokens cover is admitted regardless of the *)
+(* node's bucket. The node is provisioned for the sum of its allocations,  *)
+(* so the resulting debt is bounded. Any other request is admitted from    *)
+(* burst tokens if the node has tokens too and, for a write, every         *)
+(* follower has reported tokens. A burst must leave enough under the       *)
+(* ceiling for the allocated tokens.                                       *)
 (*                                                                         *)
-(* Left out, and why that is safe:                                         *)
-(*  - Delayed capacity reports.  A report says how much of the leader's    *)
-(*    writes it already counts, so one that comes late gives the leader    *)
-(*    the figure it would have by taking it early and deducting its own    *)
-(*    writes since; an older report than the last one taken is ignored.    *)
-(*    Collect is therefore one step.                                       *)
-(*  - Lost and repeated charges.  The leader sends the running total of    *)
-(*    its writes, so a later message repairs a lost one and a repeated one *)
-(*    changes nothing; `owed` is the difference of the two totals.         *)
-(*  - A follower that is behind by more than one unit of time: it works    *)
-(*    at its own pace, outside the quorum.  So Advance waits for charges.  *)
-(*  - Eventual reads at a follower: that replica admits them by buckets    *)
-(*    of its own, like a partition without followers.                      *)
+(* Omitted, and why that is safe:                                          *)
+(* - Delayed capacity reports. A report states how many of the leader's    *)
+(*   writes it includes. From a late report, the leader therefore computes *)
+(*   the same figure as if it had received it at once and deducted its     *)
+(*   later writes. Reports that arrive out of order are ignored. Collect   *)
+(*   is therefore a single step.                                           *)
+(* - Lost and duplicated charges. The leader sends the running total of    *)
+(*   its writes, so a later message makes up for a lost one, and a         *)
+(*   duplicate changes nothing. `owed` is the difference between the       *)
+(*   leader's total and the follower's.                                    *)
+(* - A follower that lags by more than one time unit. It catches up at its *)
+(*   own pace, outside the quorum. Here Advance waits for all charges.     *)
+(* - Eventually consistent reads at a follower. That replica admits them   *)
+(*   from its own buckets, like a partition without followers.             *)
 (***************************************************************************)
 EXTENDS Integers, FiniteSets
 
 CONSTANTS
   Partitions, Nodes,  \* disjoint sets of names
-  Led,                \* {p, n}: node n holds the leader of partition p
-  Followed,           \* {p, n}: node n holds another member of p
+  Led,                \* contains {p, n} if node n hosts the leader of partition p
+  Followed,           \* contains {p, n} if node n hosts a follower of partition p
   Kinds,              \* a subset of {"read", "write"}
-  Costs,              \* what one request may cost, in tokens
-  AllocatedCap, AllocatedRate,  \* the partition's provisioned share
-  BurstCap,                     \* how much unused share is kept
+  Costs,              \* the possible costs of a request, in tokens
+  AllocatedCap, AllocatedRate,  \* a partition's provisioned share
+  BurstCap,                     \* the most unused share that can be saved
   CeilingCap, CeilingRate,      \* the hard limit of a partition
-  NodeCap, NodeRate,            \* what a node can serve
-  LagMax              \* a node refills at least once in so many units of time
+  NodeCap, NodeRate,            \* the capacity of a node
+  LagMax              \* the longest time between two refills of a node
 
 Leader(p) == CHOOSE n \in Nodes : {p, n} \in Led
 Followers(p) == {n \in Nodes : {p, n} \in Followed}
@@ -57,24 +59,25 @@ ASSUME LimitsAssumption ==
   /\ CeilingCap >= AllocatedCap /\ CeilingRate >= AllocatedRate
   /\ LagMax >= 1
 
-(* A node is provisioned for everything it has allocated. *)
+\* A node's rate covers the allocated rates of all the replicas that it hosts.
 ASSUME ProvisionedAssumption ==
   \A n \in Nodes :
     NodeRate >= AllocatedRate * Cardinality(LedBy(n) \cup FollowedBy(n))
 
 VARIABLES
-  allocated,   \* [Partitions -> [Kinds -> Nat]] tokens of the share
-  burst,       \* [Partitions -> [Kinds -> Nat]] unused share that was kept
-  ceiling,     \* [Partitions -> [Kinds -> Nat]] room under the hard limit
-  node,        \* [Nodes -> [Kinds -> Int]] the node's bucket; debt below 0
-  unrefilled,  \* [Nodes -> 0..LagMax] time that passed since the refill
-  reported,    \* [Partitions -> [Nodes -> Int]] write tokens the leader
-               \* still believes a follower's node to have
-  owed,        \* [Partitions -> [Nodes -> Nat]] cost of writes on the way
-               \* to a follower's node, not charged there yet
-  sharedLoad,  \* auxiliary: [Partitions -> [Kinds -> Nat]] the greatest
-               \* excess over AllocatedRate of any window that ends now
-  cappedLoad   \* auxiliary: the same over CeilingRate
+  allocated,   \* [Partitions -> [Kinds -> Nat]]: tokens of the provisioned share
+  burst,       \* [Partitions -> [Kinds -> Nat]]: saved tokens of unused share
+  ceiling,     \* [Partitions -> [Kinds -> Nat]]: tokens left under the hard limit
+  node,        \* [Nodes -> [Kinds -> Int]]: the node's tokens; negative is debt
+  unrefilled,  \* [Nodes -> 0..LagMax]: the time since the node's last refill
+  reported,    \* [Partitions -> [Nodes -> Int]]: the leader's estimate of the
+               \* write tokens left on a follower's node
+  owed,        \* [Partitions -> [Nodes -> Nat]]: the cost of the writes in
+               \* transit to a follower, not yet charged to its node
+  sharedLoad,  \* history variable, [Partitions -> [Kinds -> Nat]]: the most by
+               \* which load has exceeded AllocatedRate in any time window that
+               \* ends now
+  cappedLoad   \* history variable: the same for CeilingRate
 
 vars == <<allocated, burst, ceiling, node, unrefilled, reported, owed,
           sharedLoad, cappedLoad>>
@@ -98,8 +101,9 @@ TypeOK ==
   /\ \A p \in Partitions, k \in Kinds : cappedLoad[p][k] \in Nat
 
 (***************************************************************************)
-(* A leader starts with full buckets, so a failover lets in one more burst *)
-(* at most; it knows nothing of its followers before their first report.   *)
+(* A leader starts with full buckets, so a failover admits at most one     *)
+(* extra burst. It assumes that its followers have no tokens until they    *)
+(* report.                                                                 *)
 (***************************************************************************)
 Init ==
   /\ allocated = [p \in Partitions |-> [k \in Kinds |-> AllocatedCap]]
@@ -113,23 +117,24 @@ Init ==
   /\ cappedLoad = [p \in Partitions |-> [k \in Kinds |-> 0]]
 
 -----------------------------------------------------------------------------
-(* The followers a request of kind k reaches, besides the leader's node. *)
+\* The follower nodes that a request of kind k puts load on.
 Reached(p, k) == IF k = "write" THEN Followers(p) ELSE {}
 
-(* A node that refilled; requests are decided on nothing older. *)
+\* Node n's buckets are up to date. A node always refills before it decides.
 Fresh(n) == unrefilled[n] = 0
 
-(* The allocated tokens cover a request. *)
+\* The allocated tokens cover a request of cost c.
 CoveredByShare(p, k, c) == allocated[p][k] >= c
 
-(* The burst tokens cover a request, and nobody's allocated share pays. *)
+\* The burst tokens cover a request of cost c, and admitting it takes nothing
+\* from any partition's allocated share.
 CoveredByBurst(p, k, c) ==
   /\ burst[p][k] >= c
   /\ ceiling[p][k] - c >= allocated[p][k]
   /\ node[Leader(p)][k] >= c
   /\ \A m \in Reached(p, k) : reported[p][m] >= c
 
-(* What every admission does, from whichever bucket it was paid. *)
+\* The bookkeeping for every admitted request, whichever bucket pays for it.
 Account(p, k, c) ==
   /\ ceiling' = [ceiling EXCEPT ![p][k] = @ - c]
   /\ node' = [node EXCEPT ![Leader(p)][k] = @ - c]
@@ -140,9 +145,9 @@ Account(p, k, c) ==
   /\ UNCHANGED unrefilled
 
 (***************************************************************************)
-(* The leader of p admits a request that its allocated tokens cover.  They *)
-(* and the node are charged; the node is not asked, so that no neighbour's *)
-(* burst can throttle what was allocated.                                  *)
+(* The leader of p admits a request that its allocated tokens cover. The   *)
+(* node's bucket is charged but not checked, so that a burst of another    *)
+(* partition on the node cannot throttle allocated capacity.               *)
 (***************************************************************************)
 AdmitAllocated(p, k, c) ==
   /\ Fresh(Leader(p))
@@ -154,9 +159,9 @@ AdmitAllocated(p, k, c) ==
   /\ UNCHANGED burst
 
 (***************************************************************************)
-(* The allocated tokens do not cover the request: the leader of p admits   *)
-(* it from burst tokens if its node, the ceiling and, for a write, all the *)
-(* followers' nodes have tokens to spare.                                  *)
+(* The allocated tokens do not cover the request. The leader of p admits   *)
+(* it from burst tokens if its node, the ceiling and, for a write, the     *)
+(* nodes of all followers have tokens to spare.                            *)
 (***************************************************************************)
 AdmitBurst(p, k, c) ==
   /\ Fresh(Leader(p))
@@ -169,8 +174,8 @@ AdmitBurst(p, k, c) ==
   /\ UNCHANGED allocated
 
 (***************************************************************************)
-(* Neither covers the request: the leader of p refuses it, and nothing is  *)
-(* charged.                                                                *)
+(* Neither bucket covers the request, so the leader of p rejects it and    *)
+(* charges nothing.                                                        *)
 (***************************************************************************)
 Throttle(p, k, c) ==
   /\ Fresh(Leader(p))
@@ -179,8 +184,9 @@ Throttle(p, k, c) ==
   /\ UNCHANGED vars
 
 (***************************************************************************)
-(* The writes of p that were on the way reach follower m, which charges    *)
-(* its node's bucket; they are admitted already, so it may go into debt.   *)
+(* The writes of p that were in transit reach follower m, which charges    *)
+(* them to its node's bucket. They have already been admitted, so the      *)
+(* bucket may go into debt.                                                *)
 (***************************************************************************)
 Charge(p, m) ==
   /\ Fresh(m)
@@ -190,12 +196,12 @@ Charge(p, m) ==
   /\ UNCHANGED <<allocated, burst, ceiling, unrefilled, reported,
                  sharedLoad, cappedLoad>>
 
-(* What follower m reports, less the writes of p it has not charged yet. *)
+\* The write tokens of node m, minus the writes of p that it has yet to charge.
 Report(p, m) == node[m]["write"] - owed[p][m]
 
 (***************************************************************************)
 (* Follower m reports its node's tokens to the leader of p, which deducts  *)
-(* its own writes that the report does not count yet.                      *)
+(* those of its writes that the report does not yet include.               *)
 (***************************************************************************)
 Collect(p, m) ==
   /\ Fresh(m)
@@ -205,9 +211,10 @@ Collect(p, m) ==
                  sharedLoad, cappedLoad>>
 
 (***************************************************************************)
-(* Node n credits the time since its last refill to its own bucket and to  *)
-(* those of the partitions it leads.  What the allocated bucket cannot     *)
-(* hold is unused capacity: it goes to the burst bucket.                   *)
+(* Node n adds the tokens earned since its last refill to its own bucket   *)
+(* and to the buckets of the partitions that it leads. Tokens that         *)
+(* overflow an allocated bucket are unused capacity, and go to the burst   *)
+(* bucket.                                                                 *)
 (***************************************************************************)
 Refill(n) ==
   LET time == unrefilled[n]
@@ -231,8 +238,8 @@ Refill(n) ==
   /\ UNCHANGED <<reported, owed, sharedLoad, cappedLoad>>
 
 (***************************************************************************)
-(* One unit of time passes for everyone.  What was on the way has arrived  *)
-(* before, and no node leaves its refill longer than LagMax.               *)
+(* One time unit passes on every node. All writes in transit must have     *)
+(* arrived first, and no node goes longer than LagMax without a refill.    *)
 (***************************************************************************)
 Advance ==
   /\ \A n \in Nodes : unrefilled[n] < LagMax
@@ -255,7 +262,7 @@ Next ==
 
 Spec == Init /\ [][Next]_vars
 
-(* Time passes, nodes refill, and what was sent arrives. *)
+\* Time passes, nodes refill, and writes and reports arrive.
 Fairness ==
   /\ WF_vars(Advance)
   /\ \A n \in Nodes : WF_vars(Refill(n))
@@ -266,10 +273,10 @@ FairSpec == Spec /\ Fairness
 
 -----------------------------------------------------------------------------
 (***************************************************************************)
-(* Never over the cap.  In any window of t units a partition is served at  *)
-(* most AllocatedCap + BurstCap + AllocatedRate * t from its share, and at *)
-(* most CeilingCap + CeilingRate * t in all: the loads are the greatest    *)
-(* excess of any window that ends now.                                     *)
+(* The rate limits hold. In any window of t time units, a partition is     *)
+(* served at most AllocatedCap + BurstCap + AllocatedRate * t tokens, and  *)
+(* also at most CeilingCap + CeilingRate * t. sharedLoad and cappedLoad    *)
+(* track the greatest excess over each rate of any window that ends now.   *)
 (***************************************************************************)
 ShareWindowInv ==
   \A p \in Partitions, k \in Kinds :
@@ -278,23 +285,24 @@ ShareWindowInv ==
 CapWindowInv ==
   \A p \in Partitions, k \in Kinds : cappedLoad[p][k] <= CeilingCap
 
-(* Under the ceiling there is always room for the allocated tokens. *)
+\* The ceiling always leaves room to spend the allocated tokens.
 HeadroomInv ==
   \A p \in Partitions, k \in Kinds : ceiling[p][k] >= allocated[p][k]
 
-(* No burst spends what a follower did not report. *)
+\* A burst never spends more tokens than a follower has reported.
 ReportedInv ==
   \A p \in Partitions, m \in Nodes : reported[p][m] \in 0..NodeCap
 
-(* What the buckets hold once all the time that passed is credited. *)
+\* The tokens that the buckets would hold if they were refilled now.
 NodeAtRefill(n, k) == Min(NodeCap, node[n][k] + NodeRate * unrefilled[n])
 AllocatedAtRefill(p, k) ==
   Min(AllocatedCap, allocated[p][k] + AllocatedRate * unrefilled[Leader(p)])
 
 (***************************************************************************)
-(* A node's debt, the writes on their way to it included, is at most what  *)
-(* its partitions took from their allocated buckets, and what leaders      *)
-(* elsewhere burst on reports that others relied on as well.               *)
+(* A node's debt, including the writes in transit to it, is bounded by     *)
+(* what its partitions have taken from their allocated buckets, plus what  *)
+(* remote leaders have spent in bursts. Several leaders may each spend the *)
+(* same reported tokens.                                                   *)
 (***************************************************************************)
 NodeDebtInv ==
   \A n \in Nodes, k \in Kinds :
@@ -306,13 +314,13 @@ NodeDebtInv ==
     IN NodeAtRefill(n, k) - Sum(coming, remote)
          >= -(Sum(taken, hosted) + Sum(shared, remote))
 
-(* Nothing a neighbour does throttles a request that was allocated. *)
+\* Other partitions cannot throttle a request that allocated tokens cover.
 IsolationInv ==
   \A p \in Partitions, k \in Kinds, c \in Costs :
     (Fresh(Leader(p)) /\ allocated[p][k] >= c)
       => ENABLED AdmitAllocated(p, k, c)
 
-(* A request is refused only where some bucket it needs is short of it. *)
+\* A request is throttled only if a bucket that it needs has too few tokens.
 WorkConservingInv ==
   \A p \in Partitions, k \in Kinds, c \in Costs :
     ENABLED Throttle(p, k, c) =>
@@ -323,15 +331,15 @@ WorkConservingInv ==
          \/ k = "write" /\ \E m \in Followers(p) : reported[p][m] < c
 
 (***************************************************************************)
-(* No partition starves: some request is covered by its allocated tokens   *)
-(* again and again.  (Not every size: small requests may take each token   *)
-(* as it comes.)                                                           *)
+(* No partition starves: infinitely often, its allocated tokens cover some *)
+(* request. This does not hold for every cost, because small requests may  *)
+(* take each token as it arrives.                                          *)
 (***************************************************************************)
 ServedProp ==
   \A p \in Partitions, k \in Kinds :
     []<>(\E c \in Costs : ENABLED AdmitAllocated(p, k, c))
 
-(* A node that went into debt comes out of it, if bursts stop. *)
+\* If bursts stop, a node that is in debt eventually recovers.
 DebtEndsProp ==
   \A n \in Nodes, k \in Kinds :
     \/ []<>(\E p \in Partitions, c \in Costs : ENABLED AdmitBurst(p, k, c))

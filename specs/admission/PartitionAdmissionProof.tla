@@ -28,8 +28,9 @@ DomainsInv ==
   /\ cappedLoad \in [Partitions -> [Kinds -> Nat]]
 
 (***************************************************************************)
-(* The invariant of a token bucket of partition p: whatever a window has   *)
-(* used in excess of the rate is still missing from the bucket.            *)
+(* The invariant of a token bucket of partition p: the tokens that any     *)
+(* time window has used in excess of the rate are still missing from the   *)
+(* bucket.                                                                 *)
 (***************************************************************************)
 Conserved(p, load, tokens, rate, cap) ==
   load + Min(cap, tokens + rate * unrefilled[Leader(p)]) <= cap
