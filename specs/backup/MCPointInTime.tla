@@ -1,4 +1,5 @@
 --------------------------- MODULE MCPointInTime ---------------------------
-(* Bounds for the models of PointInTime: all of them constants of the spec. *)
+\* The root module for the finite models of PointInTime, in which a table is
+\* restored while it is written to and splits. Each cfg sets the bounds.
 EXTENDS PointInTime
 =============================================================================

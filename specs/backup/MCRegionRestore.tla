@@ -1,4 +1,6 @@
 -------------------------- MODULE MCRegionRestore --------------------------
-(* Bounds for the models of RegionRestore: all of them constants of the spec. *)
+\* The root module for the finite models of RegionRestore, in which a region is
+\* restored in the middle of a transaction or an index update. Each cfg sets the
+\* workload and the bounds.
 EXTENDS RegionRestore
 =============================================================================

@@ -1,33 +1,43 @@
 ---------------------------- MODULE PointInTime ----------------------------
 (***************************************************************************)
-(* A table is restored from the archive while it is written to and its     *)
-(* groups split.  Each group gives a prefix of its log, and that prefix    *)
-(* names the group that begins where it ends.  The archive is behind the   *)
-(* logs, and that of a child begins with a snapshot, some time after the   *)
-(* child itself.  The code is src/services/backup/tableHistory.ts.         *)
+(* Point-in-time restore of a table from the archive, while the table is   *)
+(* being written and its replication groups are splitting. Each group owns *)
+(* a range of key hashes, called "places" here, and is identified by the   *)
+(* first hash of its range.                                                *)
 (*                                                                         *)
-(* Left out, and why that is safe:                                         *)
-(*  - Replicas, and damage to the archive (Replication, Wal).              *)
-(*  - Other first groups of the table: they have other items.              *)
-(*  - That each leader has its own clock, and that the archive knows times *)
-(*    to the second: a restore is exact to that, and no more.              *)
+(* A restore reads a prefix of each group's archived log. That prefix      *)
+(* determines where the group's range ends, and hence which group to read  *)
+(* next. The archive lags behind the logs. The archive of a child group    *)
+(* starts with a snapshot, taken some time after the split that created    *)
+(* it. The code is src/services/backup/tableHistory.ts.                    *)
+(*                                                                         *)
+(* Omitted, and why that is safe:                                          *)
+(* - Replicas and damage to the archive, which Replication and Wal cover.  *)
+(* - The table's other initial groups, which hold different items.         *)
+(* - Differences between the leaders' clocks, and the archive's time       *)
+(*   resolution of one second. A restore claims no greater precision.      *)
 (***************************************************************************)
 EXTENDS Naturals, Sequences, FiniteSets
 
+\* Bounds on the number of key hashes, writes and seconds.
 CONSTANTS PlacesMax, WritesMax, TimeMax
 
 Places == 1..PlacesMax
-(* In place of a time: all that was acknowledged before the request. *)
+\* A special restore time, which asks for everything acknowledged before the
+\* request.
 Latest == TimeMax + 1
 
 VARIABLES
-  now,       \* the second that is passing
-  logs,      \* of each group, by the place at which it begins
-  archived,  \* of each group: its first and last slot there, and when a child's began
-  past,      \* the table at the end of each second; the code has no such thing
-  point,     \* what is asked for, and the slots that are waited for
-  acknowledged, \* the table at the request; the code has no such thing
-  restored   \* of each place, what the groups have given
+  now,       \* the current second
+  logs,      \* each group's log
+  archived,  \* per group: its first and last archived slot, and the time of its
+             \* snapshot if it is a child
+  past,      \* history variable: the table at the end of each second
+  point,     \* the restore request: its time, and the slot of each group that
+             \* the archive must reach
+  acknowledged, \* history variable: the table when the restore was requested
+  restored   \* per key hash: the items that the restore read, each with its
+             \* source group
 
 vars == <<now, logs, archived, past, point, acknowledged, restored>>
 
@@ -49,8 +59,9 @@ Min(S) == CHOOSE x \in S : \A y \in S : x <= y
 Max(S) == CHOOSE x \in S : \A y \in S : x >= y
 With(f, x, y) == [z \in DOMAIN f \cup {x} |-> IF z = x THEN y ELSE f[z]]
 
-(* What group g says of itself after a slot: an item is the number of its *)
-(* writes, and its places end where the next group begins.                *)
+\* The state of group g as of a slot. Item is an item's value, modelled as the
+\* number of writes to it. Until is the first key hash beyond the group's range,
+\* where the next group begins.
 Slots(g, slot, kind) == {i \in 1..slot : logs[g][i].kind = kind}
 Item(g, slot, p) ==
   Cardinality({i \in Slots(g, slot, "write") : logs[g][i].place = p})
@@ -62,27 +73,33 @@ Table == [p \in Places |-> Item(OwnerOf(p), Len(logs[OwnerOf(p)]), p)]
 Writes == Cardinality({w \in Places \X (1..WritesMax) : w[2] <= Table[w[1]]})
 Appended(g, kind, p) == Append(logs[g], [kind |-> kind, place |-> p, at |-> now])
 
+\* The last archived slot of g that was written at or before `time`.
 SlotAt(g, time) ==
   Cardinality({i \in 1..archived[g].last : logs[g][i].at <= time})
 
-(* A group that split off after the request has no slot in the point. *)
+\* The slot to which g is restored. A group that split off after the request has
+\* no slot in `point`, so it is restored to its snapshot.
 SlotOf(g) ==
   IF point.time # Latest THEN SlotAt(g, point.time)
   ELSE Max({archived[g].first} \cup {point.slots[h] : h \in DOMAIN point.slots \cap {g}})
 
-(* The groups that are read, from g on. *)
+\* The groups that the restore reads, from g onwards.
 RECURSIVE Chain(_)
 Chain(g) ==
   LET next == Until(g, SlotOf(g))
   IN {g} \cup (IF next \in Places THEN Chain(next) ELSE {})
 
-(* The archive has nothing before its first slot, or after its last. *)
+\* The item that the restore reads from g, clamped to the archived slots.
 ItemGiven(g, p) ==
   Item(g, Min({Max({SlotOf(g), archived[g].first}), archived[g].last}), p)
 
+\* Group g owns key hash p at the slot to which it is restored.
 Has(g, p) == g <= p /\ p < Until(g, SlotOf(g))
+\* The archive has caught up with all the slots that the restore waits for.
 Reaches == \A g \in point.groups : archived[g].last >= point.slots[g]
+\* The archive of g has started. A child's starts with its snapshot.
 IsBorn(g) == IF g = 1 THEN TRUE ELSE archived[g] # NotArchived
+\* The archive of g goes back far enough for the requested time.
 Tells(g) == point.time = Latest \/ archived[g].at <= point.time
 
 -----------------------------------------------------------------------------
@@ -97,7 +114,8 @@ Write(p) ==
   /\ logs' = With(logs, OwnerOf(p), Appended(OwnerOf(p), "write", p))
   /\ UNCHANGED <<now, archived, past, point, acknowledged, restored>>
 
-(* It takes a slot, and the child's log goes on from there. *)
+\* The owner of p splits at p. The split occupies one slot, and the child's log
+\* continues from that slot.
 Split(p) ==
   /\ p \notin Groups
   /\ LET log == Appended(OwnerOf(p), "split", p)
@@ -105,7 +123,8 @@ Split(p) ==
   /\ archived' = With(archived, p, NotArchived)
   /\ UNCHANGED <<now, past, point, acknowledged, restored>>
 
-(* All that a group has chosen; of a child at first as a snapshot. *)
+\* Group g archives everything that it has committed. A child's first upload is
+\* a snapshot.
 Archive(g) ==
   /\ g \in Groups /\ archived[g].last < Len(logs[g])
   /\ archived' = [archived EXCEPT ![g] =
@@ -114,7 +133,7 @@ Archive(g) ==
         at |-> IF IsBorn(g) THEN @.at ELSE now]]
   /\ UNCHANGED <<now, logs, past, point, acknowledged, restored>>
 
-(* A client names a second that is over, or none. *)
+\* A client requests a restore to a second that has already ended, or to Latest.
 Request(time) ==
   /\ point = NoPoint /\ (time < now \/ time = Latest)
   /\ point' = [status |-> "asked", time |-> time, groups |-> Groups,
@@ -122,13 +141,14 @@ Request(time) ==
   /\ acknowledged' = Table
   /\ UNCHANGED <<now, logs, archived, past, restored>>
 
-(* The groups tell how far they are, one after the other. *)
+\* The restore records the current slot of each group, one group at a time.
 Mark(g) ==
   /\ point.status = "asked" /\ g \in point.groups \ DOMAIN point.slots
   /\ point' = [point EXCEPT !.slots = With(@, g, Len(logs[g]))]
   /\ UNCHANGED <<now, logs, archived, past, acknowledged, restored>>
 
-(* A time between a split and the child's snapshot is refused. *)
+\* The restore runs once the archive has caught up. It is refused if the
+\* requested time lies between a split and the child's snapshot.
 Restore ==
   /\ point.status = "asked" /\ DOMAIN point.slots = point.groups
   /\ Reaches
@@ -153,15 +173,16 @@ Next ==
 Spec == Init /\ [][Next]_vars
 
 -----------------------------------------------------------------------------
-(* No item is missed, and none is given twice. *)
+\* Every item is restored from exactly one group.
 OnceInv == \A p \in DOMAIN restored : Cardinality(restored[p]) = 1
 
-(* A restore to a second is the table as it was then. *)
+\* A restore to a given second yields the table as it was at the end of that
+\* second.
 PrefixInv ==
   \A p \in DOMAIN restored : \A given \in restored[p] :
     point.time # Latest => given.item = past[point.time][p]
 
-(* One without a time has all that was acknowledged before its request. *)
+\* A restore to Latest includes every write acknowledged before the request.
 AcknowledgedInv ==
   \A p \in DOMAIN restored : \A given \in restored[p] :
     point.time = Latest => given.item >= acknowledged[p]

@@ -1,37 +1,40 @@
 --------------------------- MODULE RegionRestore ---------------------------
 (***************************************************************************)
-(* A whole region is restored from its archive.  Each group archives at    *)
-(* its own pace, so the control plane publishes completeness marks.  It    *)
-(* reads every group's commit slot in two consecutive passes, `slots` and  *)
-(* `reach`.  Neither pass is a consistent cut, but the state of the region *)
-(* between them is, and it lies between the two.  A mark is published once *)
-(* the archive holds `reach`, and so tells a lost group from an idle one.  *)
+(* Restore of a whole region from its archive. Each replication group      *)
+(* archives at its own pace, so the control plane publishes completeness   *)
+(* marks. For a mark, it reads every group's commit slot in two            *)
+(* consecutive passes, `slots` and `reach`. Neither pass is a consistent   *)
+(* cut, but the state of the region between the passes is one, and it lies *)
+(* between their readings. A mark is published once the archive holds      *)
+(* `reach`, so it distinguishes a group whose archive was lost from an     *)
+(* idle group.                                                             *)
 (*                                                                         *)
-(* A restore takes the cut that the leaders' clocks suggest, bounds it by  *)
-(* two marks, and adds the steps that its transactions depend on.  Index   *)
-(* updates between the marks are queued again.  Clocks are arbitrary here: *)
-(* they decide which cut is restored, never whether it is consistent.      *)
-(* The code is src/protocol/regionRestore.ts.                              *)
+(* A restore starts from the cut that the leaders' clocks suggest, clamps  *)
+(* it between two marks, and adds the steps that its transactions depend   *)
+(* on. Index updates between the marks are queued again. Clocks are        *)
+(* arbitrary here: they decide which cut is restored, never whether it is  *)
+(* consistent. The code is src/protocol/regionRestore.ts.                  *)
 (*                                                                         *)
-(* Left out, and why that is safe:                                         *)
-(*  - Replicas: only a serving leader reports its slot (Replication).      *)
-(*  - Cancelled transactions, which change no item, and the recovery that  *)
-(*    ends a transaction after the restore (Transaction).                  *)
-(*  - Splits (PointInTime): the code refuses a cut that has half of one,   *)
-(*    and a child's first snapshot is treated like the one of Seed.        *)
+(* Omitted, and why that is safe:                                          *)
+(* - Replicas. Only a serving leader reports its slot (Replication).       *)
+(* - Cancelled transactions, which change no item, and the recovery that   *)
+(*   completes a transaction after the restore (Transaction).              *)
+(* - Splits (PointInTime). The code refuses a cut that contains only half  *)
+(*   of a split, and treats a child's first snapshot like that of Seed.    *)
 (***************************************************************************)
 EXTENDS Naturals, Sequences, FiniteSets
 
 CONSTANTS
   Workload,   \* "transfer" or "index"
-  PassesMax,
-  Lags,       \* FALSE: a step is archived as it is chosen
-  LossesMax
+  PassesMax,  \* the maximum number of passes over the groups
+  Lags,       \* FALSE archives every step as soon as it is committed
+  LossesMax   \* how many times a group's archive may be lost
 
-(* The phases of each group's steps, in log order.  A step waits for all   *)
-(* steps of earlier phases.  A transfer prepares (1), decides (2),         *)
-(* releases (3) and finishes (4), with its ledger in group 1.  An indexed  *)
-(* write queues an update (1), which is applied (2) and dequeued (3).      *)
+\* The phases of each group's steps, in log order. A step waits for all steps of
+\* earlier phases. A transfer is a transaction that prepares (1), decides (2),
+\* releases its locks (3) and finishes (4), with its ledger in group 1. An
+\* indexed write queues an index update (1), which is applied (2) and dequeued
+\* (3).
 Script == IF Workload = "transfer" THEN << <<1, 2, 3, 4>>, <<1, 3>> >>
                                    ELSE << <<1, 3>>, <<2>> >>
 Groups == DOMAIN Script
@@ -44,10 +47,10 @@ Origin == [slots |-> Zero, reach |-> Zero]
 VARIABLES
   chosen,    \* each group's commit slot
   archived,  \* each group's snapshot slot (0: none) and last archived slot
-  losses,
+  losses,    \* the number of archive losses so far
   pass,      \* the slots that the current pass has read
-  passes,    \* the passes that have ended
-  marks,     \* the published marks
+  passes,    \* the completed passes
+  marks,     \* the published marks; mark i consists of passes i and i + 1
   result
 
 vars == <<chosen, archived, losses, pass, passes, marks, result>>
@@ -76,12 +79,13 @@ Precedes(lower, upper) == \A g \in Groups : lower.reach[g] <= upper.slots[g]
 Bounded(byClock, lower, upper) ==
   [g \in Groups |-> Max(lower.reach[g], Min(byClock[g], upper.slots[g]))]
 
-(* The steps between two marks that the archive has as log entries. *)
+\* The steps between two marks that the archive holds as log entries.
 Window(lower, upper) ==
   {s \in Steps : /\ ~In(s, lower.slots) /\ In(s, upper.reach)
                  /\ s[2] > archived[s[1]].first}
 
-(* The least cut above `cut` that has the earlier phases of its steps. *)
+\* The smallest extension of `cut` that includes, for each of its steps, all
+\* steps of earlier phases.
 RECURSIVE Closed(_, _)
 Closed(cut, steps) ==
   LET due == {s \in steps : /\ ~In(s, cut)
@@ -90,15 +94,18 @@ Closed(cut, steps) ==
      ELSE LET s == CHOOSE s \in due : TRUE
           IN Closed([cut EXCEPT ![s[1]] = s[2]], steps)
 
-(* The index may be ahead of the cut, or lack an update that was dequeued. *)
+\* Step s calls for queueing the index update again, because the index may be
+\* ahead of the cut or may lack an update that the cut has dequeued.
 IsRequeued(s, cut) ==
   \/ Phase(s) = 1 /\ ~In(s, cut)
   \/ Phase(s) = 3 /\ In(s, cut)
 
-(* Nothing moved between the passes, so the region was in this very state. *)
+\* No group advanced between the two passes, so the region really was in the
+\* state `cut`.
 IsSettled(cut, upper) == cut = upper.reach
 
-(* A snapshot hides steps of the window: the restore warns of that. *)
+\* The cut is known to be consistent. If a snapshot hides steps of the window,
+\* it is not, and the restore gives a warning.
 IsProved(lower, cut, upper) ==
   \/ IsSettled(cut, upper)
   \/ \A g \in Groups : archived[g].first <= lower.slots[g]
@@ -116,6 +123,7 @@ Restored(byClock, lower, upper) ==
            promised |-> start]
 
 -----------------------------------------------------------------------------
+\* Group g commits its next step of the workload.
 Take(g) ==
   LET s == <<g, chosen[g] + 1>> IN
   /\ result = NoResult /\ s \in Steps
@@ -129,19 +137,22 @@ Archive(g) ==
   /\ archived' = [archived EXCEPT ![g].last = chosen[g]]
   /\ UNCHANGED <<chosen, losses, pass, passes, marks, result>>
 
+\* The archive loses all data of group g.
 Lose(g) ==
   /\ result = NoResult /\ losses < LossesMax /\ archived[g] # NotArchived
   /\ archived' = [archived EXCEPT ![g] = NotArchived]
   /\ losses' = losses + 1
   /\ UNCHANGED <<chosen, pass, passes, marks, result>>
 
-(* The leader's log no longer reaches back: its items become a snapshot. *)
+\* The leader's log no longer goes back far enough to refill the archive, so the
+\* leader uploads a snapshot of its items.
 Seed(g) ==
   /\ result = NoResult /\ losses > 0
   /\ archived[g] = NotArchived /\ chosen[g] > 0
   /\ archived' = [archived EXCEPT ![g] = [first |-> chosen[g], last |-> chosen[g]]]
   /\ UNCHANGED <<chosen, losses, pass, passes, marks, result>>
 
+\* The current pass reads the commit slot of group g.
 Observe(g) ==
   /\ result = NoResult /\ Len(passes) < PassesMax /\ g \notin DOMAIN pass
   /\ LET read == [h \in DOMAIN pass \cup {g} |-> IF h = g THEN chosen[g] ELSE pass[h]]
@@ -155,8 +166,9 @@ Publish(i) ==
   /\ marks' = marks \cup {i}
   /\ UNCHANGED <<chosen, archived, losses, pass, passes, result>>
 
-(* Between marks i (0: the region's origin) and j, where the clocks suggest *)
-(* slots a and b.  Only the result matters afterwards.                      *)
+\* Restores to a cut between marks i and j, where i = 0 means the region's
+\* initial state. The clocks suggest slot a for group 1 and slot b for group 2.
+\* Only the result matters afterwards, so the other variables are reset.
 Restore(i, j, a, b) ==
   LET lower == IF i = 0 THEN Origin ELSE MarkOf(i) IN
   /\ result = NoResult /\ j \in marks /\ i \in marks \cup {0}
@@ -180,19 +192,19 @@ Spec == Init /\ [][Next]_vars
 -----------------------------------------------------------------------------
 IsRestored == result.status \in {"proved", "warned"}
 
-(* An archive that has lost nothing holds what its marks say. *)
+\* Unless it has lost data, the archive holds everything that its marks claim.
 MarkInv == losses = 0 => \A i \in marks, g \in Groups : archived[g].last >= passes[i + 1][g]
 
-(* A restore that succeeds has all that it promises. *)
+\* A successful restore contains at least the cut that it promised.
 CompleteInv == IsRestored => \A g \in Groups : result.cut[g] >= result.promised[g]
 
-(* The transfer is in a state that it could have had in the running region. *)
+\* The restored transfer is in a state that a running region could reach.
 WholeInv ==
   result.status = "proved" /\ Workload = "transfer" =>
     \A s, t \in Steps : In(t, result.cut) /\ Phase(s) < Phase(t) => In(s, result.cut)
 
-(* The index has the entry if and only if the table has the item, or an *)
-(* update is queued that will make it so.                               *)
+\* The index has the entry if and only if the table has the item, unless an
+\* update is queued that will reconcile them.
 IndexInv ==
   result.status = "proved" /\ Workload = "index" =>
     \/ result.requeued \/ result.cut[1] = 1
