@@ -1,20 +1,25 @@
 ----------------------------- MODULE Deployment -----------------------------
 (***************************************************************************)
-(* Nodes change their program one after the other, up or down, while the   *)
-(* region serves.  Formats are numbered, and a program reads all up to its *)
-(* own.  A new one comes into use in two steps.  A node that is asked to   *)
-(* write it, and has heard that all read it, pins it: its folder says so,  *)
-(* and no program that does not read it starts there again.  Whoever hears *)
-(* of a pin does the same.  Once all have pinned a format, it is in use.   *)
-(* To hear that all read it is not enough: one may have gone back since.   *)
+(* Rolling upgrades and rollbacks: nodes change their program version one  *)
+(* at a time while the region keeps serving. Data formats are numbered,    *)
+(* and a version can read every format up to its own.                      *)
 (*                                                                         *)
-(* Left out, and why that is safe:                                         *)
-(*  - Groups: any node may come to hold what any other one wrote.          *)
-(*  - Leaders that hand over as they stop (Replication, Relinquish).       *)
-(*  - Messages on their way: what a node has heard may be of any age here, *)
-(*    and what others have pinned only grows.                              *)
-(*  - Folders that are lost, and their pins: nodes do not hear one that    *)
-(*    reads less than is in use.                                           *)
+(* A new format comes into use in two steps. First, a node that needs the  *)
+(* format, and has heard that all nodes can read it, pins it. The pin is   *)
+(* stored in the node's data directory and prevents any version that       *)
+(* cannot read the format from starting there. A node that hears of a pin  *)
+(* adopts it. Second, once all nodes have pinned the format, it is in use  *)
+(* and may be written. Hearing that all nodes can read it would not be     *)
+(* enough, because one of them may have been rolled back since.            *)
+(*                                                                         *)
+(* Omitted, and why that is safe:                                          *)
+(* - Replication groups. Here any node may come to hold data that any      *)
+(*   other node wrote.                                                     *)
+(* - Leadership handover when a node stops (Relinquish in Replication).    *)
+(* - Messages in transit. A node's knowledge of the others may already be  *)
+(*   arbitrarily stale here, and pins only increase.                       *)
+(* - Loss of a data directory and its pin. Nodes refuse to talk to a node  *)
+(*   that cannot read the format in use.                                   *)
 (***************************************************************************)
 EXTENDS Naturals
 
@@ -23,13 +28,14 @@ CONSTANTS Nodes, FormatMax
 Formats == 0..FormatMax
 
 VARIABLES
-  up,       \* the nodes that run
-  reads,    \* of each node, the newest format of the program that it ran last
-  pinned,   \* in its folder: no program that reads less starts there
-  inUse,    \* in its folder: the newest format that it knows all to have pinned
-  heard,    \* in its memory: what each other one told it last
-  written,  \* the newest format that anybody has written
-  ran       \* history: the newest format that each node has ever read
+  up,       \* the nodes that are running
+  reads,    \* per node: the newest format that its latest version can read
+  pinned,   \* per node, on disk: a version must read this format to start
+  inUse,    \* per node, on disk: the newest format it knows all nodes to have pinned
+  heard,    \* per node, in memory: the latest report from each other node
+  written,  \* the newest format that any node has written
+  ran       \* history variable, per node: the newest format it has ever been
+            \* able to read
 
 vars == <<up, reads, pinned, inUse, heard, written, ran>>
 
@@ -37,7 +43,7 @@ Others(n) == Nodes \ {n}
 Max(S) == CHOOSE f \in S : \A g \in S : g <= f
 Min(S) == CHOOSE f \in S : \A g \in S : f <= g
 
-(* Of who was not heard nothing is assumed. *)
+\* Node n assumes nothing about nodes that it has not heard from.
 Unheard(n) == [m \in Others(n) |-> [reads |-> 0, pinned |-> 0]]
 
 Init ==
@@ -50,14 +56,15 @@ Init ==
   /\ ran = [n \in Nodes |-> 0]
 
 -----------------------------------------------------------------------------
-(* The operator stops a node only while all others run. *)
+\* The operator stops a node only while all the others are running.
 Stop(n) ==
   /\ n \in up /\ Others(n) \subseteq up
   /\ up' = up \ {n}
   /\ heard' = [heard EXCEPT ![n] = Unheard(n)]
   /\ UNCHANGED <<reads, pinned, inUse, written, ran>>
 
-(* He starts any program there; one that reads too little refuses. *)
+\* The operator starts a version that reads formats up to f. A version that
+\* cannot read the pinned format refuses to start.
 Start(n, f) ==
   /\ n \notin up
   /\ f >= pinned[n]
@@ -66,7 +73,9 @@ Start(n, f) ==
   /\ ran' = [ran EXCEPT ![n] = Max({@, f})]
   /\ UNCHANGED <<pinned, inUse, heard, written>>
 
-(* Nodes tell each other when they meet, and when their folders have changed. *)
+\* Node n receives the state of node m, and adopts its pin if it can read that
+\* format. Nodes report when they connect and whenever their stored state
+\* changes.
 Hear(n, m) ==
   /\ n # m /\ {n, m} \subseteq up
   /\ LET told == [heard[n] EXCEPT ![m] = [reads |-> reads[m], pinned |-> pinned[m]]]
@@ -78,14 +87,15 @@ Hear(n, m) ==
         /\ inUse' = [inUse EXCEPT ![n] = Max({@, inUse[m], common})]
   /\ UNCHANGED <<up, reads, written, ran>>
 
-(* A client wants something that needs a format; it waits meanwhile. *)
+\* A client request needs format f, so node n pins it. The request waits until
+\* the format is in use.
 Pin(n, f) ==
   /\ n \in up /\ f > pinned[n] /\ f <= reads[n]
   /\ \A m \in Others(n) : heard[n][m].reads >= f
   /\ pinned' = [pinned EXCEPT ![n] = f]
   /\ UNCHANGED <<up, reads, inUse, heard, written, ran>>
 
-(* From then on it needs nobody else: nodes may be down. *)
+\* Node n writes a format that is in use. Other nodes may be down by now.
 Write(n, f) ==
   /\ n \in up /\ f <= inUse[n]
   /\ written' = Max({written, f})
@@ -101,12 +111,14 @@ Next ==
 Spec == Init /\ [][Next]_vars
 
 -----------------------------------------------------------------------------
-(* No program ever runs beside something that it cannot read. *)
+\* Every node's version can read all data that has been written.
 ReadableInv == \A n \in Nodes : written <= reads[n]
 
-(* As long as one node has not run a program, all can go back from it. *)
+\* A format is pinned only after every node has run a version that reads it.
+\* Until then, all nodes can be rolled back.
 RollbackInv == \A n, m \in Nodes : pinned[n] <= ran[m]
 
-(* No group ever lacks two members for a deployment. *)
+\* At most one node is down, so a deployment never takes two members from a
+\* group.
 OneAtATimeInv == \A n, m \in Nodes \ up : n = m
 =============================================================================

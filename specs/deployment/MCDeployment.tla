@@ -1,4 +1,5 @@
 ---------------------------- MODULE MCDeployment ----------------------------
-(* Bounds for the models of Deployment: all of them constants of the spec. *)
+\* The root module for the finite models of Deployment, in which nodes are
+\* upgraded and rolled back. Each cfg sets the number of nodes and formats.
 EXTENDS Deployment
 =============================================================================
