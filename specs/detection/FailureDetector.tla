@@ -1,32 +1,34 @@
 -------------------------- MODULE FailureDetector --------------------------
 (***************************************************************************)
-(* When a follower of a replication group may start an election.  The      *)
-(* leader sends heartbeats; a follower that hears none for a while first   *)
-(* asks its peers, because the fault may be its own link alone (a gray     *)
-(* failure).  One peer that hears the leader is enough to wait longer; a   *)
-(* quorum that does not hear it, the asker included, is needed to elect.   *)
-(* A peer answers what it heard itself, not what it was told: two that     *)
-(* asked one another in turn would wait for a dead leader for ever.        *)
+(* Decides when a follower of a replication group may start an election.   *)
+(* The leader sends heartbeats. A follower that receives none for a while  *)
+(* first asks its peers, because only its own link may be at fault (a gray *)
+(* failure). If any peer still hears the leader, the follower keeps        *)
+(* waiting. It starts an election only if a quorum, itself included, does  *)
+(* not hear the leader. Source: the DynamoDB paper of USENIX ATC 2022,     *)
+(* section 6.2.                                                            *)
 (*                                                                         *)
-(* Source: the DynamoDB paper of USENIX ATC 2022, section 6.2.             *)
+(* A peer reports only the heartbeats that it received itself, not what    *)
+(* other peers told it. Otherwise two followers could keep reassuring each *)
+(* other about a dead leader forever.                                      *)
 (*                                                                         *)
-(* Left out, and why that is safe:                                         *)
-(*  - The election: Replication is safe whenever elections start; this     *)
-(*    module is about elections that should not start, or never do.        *)
-(*    A replica that elects stays so: one term of one leader is modelled.  *)
-(*  - Routers that do not reach a leader which its peers hear: the control *)
-(*    plane asks it to relinquish (Replication's Relinquish).              *)
-(*  - Lost messages on good links: a later one repairs it; on a bad link   *)
-(*    all may be lost, for as long as the link is cut.                     *)
+(* Omitted, and why that is safe:                                          *)
+(* - The election itself. Replication is safe whenever elections start,    *)
+(*   and this module is about elections that start needlessly or never. It *)
+(*   models one leader's term, so "electing" is a final state.             *)
+(* - Routers that cannot reach a leader whose followers still hear it. The *)
+(*   control plane then asks it to step down (Relinquish in Replication).  *)
+(* - Message loss on good links, where the next message makes up for it. A *)
+(*   bad link loses every message for as long as it is cut.                *)
 (***************************************************************************)
 EXTENDS Integers, FiniteSets, Quorum
 
 CONSTANTS
   Replicas, Leader,
-  BadLinks,      \* pairs <<from, to>> that may be cut, and healed again
-  Timeout,       \* time without a heartbeat after which a follower suspects
-  Interval,      \* time between heartbeats
-  QuestionMax,   \* questions a follower asks, in the model
+  BadLinks,      \* the links <<from, to>> that may be cut and healed
+  Timeout,       \* the time without a heartbeat until a follower suspects the leader
+  Interval,      \* the time between heartbeats
+  QuestionMax,   \* a bound on the rounds of questions per follower
   CrashMax       \* 1 if the leader may crash
 
 Followers == Replicas \ {Leader}
@@ -35,19 +37,19 @@ Peers(r) == Followers \ {r}
 ASSUME TimesAssumption == Interval < Timeout /\ Interval >= 1
 
 VARIABLES
-  alive,     \* the leader runs
-  due,       \* time until the leader's next heartbeat must be sent
-  left,      \* [Followers -> 0..Timeout] time until a follower suspects
-  heard,     \* [Followers -> 0..Timeout] what would be left, had only the
-             \* leader itself been heard, and no peer been believed
+  alive,     \* the leader is running
+  due,       \* the time until the leader must send its next heartbeat
+  left,      \* [Followers -> 0..Timeout]: the time until the follower suspects
+             \* the leader; reset by a heartbeat or a peer's reassurance
+  heard,     \* [Followers -> 0..Timeout]: the same timer, but reset only by a heartbeat
   phase,     \* [Followers -> {"following", "asking", "electing"}]
-  question,  \* [Followers -> Nat] number of the question asked last
-  silent,    \* [Followers -> SUBSET Followers] peers that, asked by this
-             \* question, do not hear the leader either
-  messages,  \* what is on its way
-  cut,       \* the bad links that are cut now
-  steady     \* auxiliary: [Followers -> SUBSET Followers] peers that have
-             \* heard the leader at all times since the question was asked
+  question,  \* [Followers -> Nat]: the number of its latest question
+  silent,    \* [Followers -> SUBSET Followers]: the peers that answered that
+             \* question by saying that they do not hear the leader either
+  messages,  \* the messages in transit
+  cut,       \* the bad links that are currently cut
+  steady     \* history variable, [Followers -> SUBSET Followers]: the peers
+             \* that have heard the leader continuously since the question
 
 vars ==
   <<alive, due, left, heard, phase, question, silent, messages, cut, steady>>
@@ -84,12 +86,12 @@ Init ==
   /\ steady = [r \in Followers |-> {}]
 
 -----------------------------------------------------------------------------
-(* Of these messages those whose link is not cut get on their way. *)
+\* The messages of `set` that enter the network, because their link is not cut.
 Sent(from, set) == {m \in set : <<from, m.to>> \notin cut}
 
 Hears(r) == heard[r] > 0
 
-(* The leader tells all followers that it is there. *)
+\* The leader sends a heartbeat to every follower.
 SendHeartbeat ==
   /\ alive
   /\ due = 0
@@ -97,7 +99,7 @@ SendHeartbeat ==
   /\ messages' = messages \cup Sent(Leader, Heartbeats)
   /\ UNCHANGED <<alive, left, heard, phase, question, silent, cut, steady>>
 
-(* A follower that hears the leader has nothing to ask any more. *)
+\* A follower receives a heartbeat, resets its timers and abandons any question.
 ReceiveHeartbeat(r) ==
   /\ phase[r] # "electing"
   /\ \E m \in messages :
@@ -110,9 +112,9 @@ ReceiveHeartbeat(r) ==
   /\ UNCHANGED <<alive, due, question, cut, steady>>
 
 (***************************************************************************)
-(* A follower that has heard nothing for the whole timeout, neither the    *)
-(* leader nor a peer that hears it, asks its peers, by a new question:     *)
-(* answers to older ones say nothing about now.                            *)
+(* For a whole timeout, follower r has had neither a heartbeat nor a       *)
+(* peer's reassurance, so it asks its peers. The question gets a new       *)
+(* number, because answers to older questions are stale.                   *)
 (***************************************************************************)
 Ask(r) ==
   /\ phase[r] # "electing"
@@ -126,7 +128,7 @@ Ask(r) ==
   /\ steady' = [steady EXCEPT ![r] = {p \in Peers(r) : Hears(p)}]
   /\ UNCHANGED <<alive, due, left, heard, cut>>
 
-(* A peer says whether it hears the leader itself. *)
+\* Peer p answers whether it has received a heartbeat recently itself.
 Answer(p) ==
   /\ \E m \in messages :
      /\ m.type = "Question" /\ m.to = p
@@ -135,7 +137,8 @@ Answer(p) ==
             hears |-> Hears(p)]})
   /\ UNCHANGED <<alive, due, left, heard, phase, question, silent, cut, steady>>
 
-(* A peer hears it: the asker waits as long as if it had heard it, too. *)
+\* Follower r receives an answer. If the peer hears the leader, r waits for
+\* another full timeout. Otherwise r counts the peer as silent.
 ReceiveAnswer(r) ==
   /\ phase[r] = "asking"
   /\ \E m \in messages :
@@ -150,7 +153,7 @@ ReceiveAnswer(r) ==
              /\ UNCHANGED <<left, phase>>
   /\ UNCHANGED <<alive, due, heard, question, cut, steady>>
 
-(* A quorum does not hear the leader. *)
+\* Follower r starts an election, because a quorum does not hear the leader.
 Elect(r) ==
   /\ phase[r] = "asking"
   /\ IsQuorum(silent[r] \cup {r}, Replicas)
@@ -159,8 +162,9 @@ Elect(r) ==
        <<alive, due, left, heard, question, silent, messages, cut, steady>>
 
 (***************************************************************************)
-(* Time passes.  A running leader is not late with its heartbeat, and a    *)
-(* heartbeat arrives before the next is due; an old answer is forgotten.   *)
+(* Time passes. A running leader sends its heartbeats on time, and a       *)
+(* heartbeat in transit arrives before time advances. Questions and        *)
+(* answers may be delayed arbitrarily.                                     *)
 (***************************************************************************)
 Advance ==
   /\ alive => due > 0
@@ -171,13 +175,14 @@ Advance ==
   /\ steady' = [r \in Followers |-> {p \in steady[r] : heard[p] > 1}]
   /\ UNCHANGED <<alive, phase, question, silent, messages, cut>>
 
+\* The leader crashes.
 Crash ==
   /\ alive /\ CrashMax = 1
   /\ alive' = FALSE
   /\ due' = 0
   /\ UNCHANGED <<left, heard, phase, question, silent, messages, cut, steady>>
 
-(* A bad link fails; what is on it is lost. *)
+\* A bad link fails, and the messages in transit on it are lost.
 CutLink(l) ==
   /\ l \notin cut
   /\ cut' = cut \cup {l}
@@ -215,12 +220,12 @@ Fairness ==
 LiveSpec == Spec /\ Fairness
 
 -----------------------------------------------------------------------------
-(* Who hears the leader does not suspect it. *)
+\* A follower that hears the leader does not suspect it.
 HeardInv == \A r \in Followers : heard[r] <= left[r]
 
 (***************************************************************************)
-(* No election while a peer hears the leader: of the quorum that elects,   *)
-(* each was without the leader at some time since it was asked.            *)
+(* No election starts needlessly: every peer in the quorum behind it has   *)
+(* failed to hear the leader at some time since the question was asked.    *)
 (***************************************************************************)
 NoNeedlessProp ==
   [][\A r \in Followers : phase[r] # "electing" /\ phase'[r] = "electing" =>
@@ -228,12 +233,12 @@ NoNeedlessProp ==
          /\ r \in Q /\ Leader \notin Q /\ IsQuorum(Q, Replicas)
          /\ Q \cap steady[r] = {}]_vars
 
-(* Hearsay is not hearing: the leader's word alone renews `heard`. *)
+\* Only a heartbeat resets `heard`. A peer's reassurance does not.
 HeardProp ==
   [][\A r \in Followers : heard'[r] > heard[r] =>
        \E m \in messages \ messages' : m.type = "Heartbeat" /\ m.to = r]_vars
 
-(* A leader that is gone is replaced. *)
+\* If the leader crashes, some follower eventually starts an election.
 ElectedProp ==
   ~alive ~> \E r \in Followers : phase[r] = "electing"
 =============================================================================
