@@ -1,21 +1,24 @@
 ---------------------------- MODULE GlobalTable ----------------------------
 (***************************************************************************)
-(* One item of a table with replicas in several regions, each of which     *)
-(* takes writes by itself.  A write stamps the item and leaves a mark for  *)
-(* every other region, in one entry of the log.  Carriers send the item as *)
-(* it is by then; the later stamp wins; a mark goes once the other region  *)
-(* has what stands here.                                                   *)
+(* One item of a global table, which is replicated across regions that     *)
+(* each accept writes independently (last writer wins).                    *)
 (*                                                                         *)
-(* Messages are never taken out of their sets, so each may come late,      *)
-(* twice or never: that is a cut, a carrier that is killed, and two        *)
-(* carriers at once.  A clock shows any time at any moment.                *)
+(* In a single log entry, a write gives the item a timestamp (its "stamp") *)
+(* and leaves a mark for every other region, which says that the item must *)
+(* still be sent there. Background workers send the item's current state,  *)
+(* and the later stamp wins. A mark is removed once the other region has   *)
+(* acknowledged the current state.                                         *)
 (*                                                                         *)
-(* Left out, and why that is safe:                                         *)
-(*  - Other items: they share nothing.                                     *)
-(*  - Replicas inside a region, and splits (Replication, Split): stamp and *)
-(*    marks have the place of their item.                                  *)
-(*  - Regions that come later: they are sent every item after a fence, as  *)
-(*    a new index is (IndexBackfill).                                      *)
+(* Messages are never removed from their sets, so each may arrive late,    *)
+(* twice or never. This covers network partitions, workers that crash, and *)
+(* concurrent workers. A clock may show any time at any moment.            *)
+(*                                                                         *)
+(* Omitted, and why that is safe:                                          *)
+(* - Other items, which are independent of this one.                       *)
+(* - Replicas within a region, and splits (Replication, Split). The stamp  *)
+(*   and marks have the same key hash as their item, so they stay with it. *)
+(* - Regions that are added later. They are sent every item after a fence, *)
+(*   in the same way as a new index (IndexBackfill).                       *)
 (***************************************************************************)
 EXTENDS Naturals
 
@@ -25,11 +28,11 @@ ASSUME Regions \subseteq Nat \ {0}
 None == "none"
 
 VARIABLES
-  copy,    \* of each region: the item or None, and the stamp of its last write
-  marks,   \* of each region: those that may lack what it has written
-  sent,    \* copies on their way
-  taken,   \* those of them that have been answered
-  writes   \* how many there were
+  copy,    \* per region: the item's value or None, and its latest stamp
+  marks,   \* per region: the other regions that may lack its latest write
+  sent,    \* the copies of the item that have been sent
+  taken,   \* the copies that have been received and acknowledged
+  writes   \* the number of writes so far
 
 vars == <<copy, marks, sent, taken, writes>>
 
@@ -40,14 +43,16 @@ Init ==
   /\ taken = {}
   /\ writes = 0
 
-(* What a stamp has of its region: between two there is room for an expiry. *)
+\* The region component of a stamp, which breaks ties. Ranks are even, to leave
+\* room between two regions for the stamp of an expiry.
 Rank(r) == 2 * r
 
 IsLater(a, b) == a.time > b.time \/ (a.time = b.time /\ a.region > b.region)
 
 -----------------------------------------------------------------------------
-(* A client writes or deletes.  The stamp is later than the one it replaces, *)
-(* whatever the clock says, and a deletion leaves it behind.                 *)
+\* A client writes the item, or deletes it (v = None). The new stamp is later
+\* than the old one, whatever the clock says. A delete keeps its stamp as a
+\* tombstone.
 Write(r, now, v) ==
   /\ writes < WritesMax
   /\ LET time == IF now > copy[r].time THEN now ELSE copy[r].time + 1
@@ -57,9 +62,9 @@ Write(r, now, v) ==
   /\ writes' = writes + 1
   /\ UNCHANGED <<sent, taken>>
 
-(* The time to live of the copy here is over.  Another region may have      *)
-(* renewed the item, so the deletion gets the least stamp that wins: one    *)
-(* between its own region's and the next one's, at the same time.           *)
+\* The item's time to live expires in region r. Another region may have renewed
+\* the item, so the deletion gets the smallest stamp that beats the current one:
+\* the same time, and a rank just below the next region's.
 Expire(r) ==
   /\ writes < WritesMax
   /\ copy[r].value # None
@@ -69,13 +74,14 @@ Expire(r) ==
   /\ writes' = writes + 1
   /\ UNCHANGED <<sent, taken>>
 
-(* A carrier finds a mark, and reads the item. *)
+\* A worker finds a mark, reads the item and sends it.
 Send(r, to) ==
   /\ to \in marks[r]
   /\ sent' = sent \cup {[from |-> r, to |-> to, copy |-> copy[r]]}
   /\ UNCHANGED <<copy, marks, taken, writes>>
 
-(* A copy arrives, and is answered whether it has won or not. *)
+\* Region r receives a copy and keeps it if its stamp is later. It acknowledges
+\* the copy in either case.
 Merge(r, from) ==
   \E m \in sent :
     /\ m.to = r /\ m.from = from
@@ -83,7 +89,8 @@ Merge(r, from) ==
     /\ taken' = taken \cup {m}
     /\ UNCHANGED <<marks, sent, writes>>
 
-(* The answer arrives.  An item that has changed meanwhile keeps its mark. *)
+\* The acknowledgement arrives and the mark is removed, unless the item has
+\* changed since the copy was sent.
 Unmark(r, to) ==
   \E m \in taken :
     /\ m.from = r /\ m.to = to /\ to \in marks[r]
@@ -100,7 +107,7 @@ Next ==
 
 Spec == Init /\ [][Next]_vars
 
-(* Every cut heals. *)
+\* Every network partition eventually heals.
 FairSpec ==
   /\ Spec
   /\ \A r, o \in Regions :
@@ -109,20 +116,21 @@ FairSpec ==
 -----------------------------------------------------------------------------
 IsAtRest == \A r \in Regions : marks[r] = {}
 
-(* Where nothing is left to carry, all regions have the same. *)
+\* When no marks remain, all regions hold the same copy.
 EqualInv == IsAtRest => \A r, o \in Regions : copy[r] = copy[o]
 
-(* Whatever replaces a copy wins over it everywhere: a write after one that *)
-(* was seen, too.                                                           *)
+\* A copy is only ever replaced by one with a later stamp. A write therefore
+\* wins, in every region, over any write that its own region had already seen.
 LaterProp ==
   [][\A r \in Regions : copy'[r] # copy[r] => IsLater(copy'[r], copy[r])]_vars
 
-(* An expiry loses to any write that wins over its copy. *)
+\* An expiry loses to every write that beats the expired copy.
 RenewalProp ==
   [][\A r, o \in Regions : Expire(r) =>
        \A time \in {copy[r].time, copy[r].time + 1} :
          LET stamp == [time |-> time, region |-> Rank(o)]
          IN IsLater(stamp, copy[r]) => IsLater(stamp, copy'[r])]_vars
 
+\* Eventually no marks remain, so the regions converge.
 ConvergesProp == <>[]IsAtRest
 =============================================================================

@@ -1,4 +1,6 @@
 ---------------------------- MODULE MCGlobalTable ----------------------------
-(* Bounds for the models of GlobalTable: all of them constants of the spec. *)
+\* The root module for the finite models of GlobalTable, in which regions write
+\* one item concurrently. Each cfg sets the regions, clock values and number of
+\* writes.
 EXTENDS GlobalTable
 =============================================================================

@@ -1,4 +1,5 @@
 ---------------------------- MODULE MCStrongTable ----------------------------
-(* Bounds for the models of StrongTable: all of them constants of the spec. *)
+\* The root module for the finite models of StrongTable, in which proposers
+\* compete to write one item. Each cfg sets the regions and ballots.
 EXTENDS StrongTable
 =============================================================================

@@ -1,21 +1,24 @@
 ---------------------------- MODULE StrongTable ----------------------------
 (***************************************************************************)
-(* One item of a table that is strongly consistent over three regions.     *)
-(* Its versions are chosen one after the other, each by Paxos with the     *)
-(* regions as acceptors and any endpoint as proposer.  One promise holds   *)
-(* for all versions, and a region keeps only the last proposal that it has *)
-(* accepted, until it learns of that version or a later one.               *)
+(* One item of a table that is strongly consistent across three regions.   *)
+(* The item's versions are chosen in sequence, each by an instance of      *)
+(* Paxos in which the regions are acceptors and any API endpoint may       *)
+(* propose. One promise covers all versions. A region keeps only the last  *)
+(* proposal that it accepted, until it learns that this or a later version *)
+(* is chosen.                                                              *)
 (*                                                                         *)
-(* A proposer that finds a version open proposes it again; else it makes   *)
-(* the next one of the latest.  A strong read asks a quorum, and takes the *)
-(* latest version if that is chosen.  No quorum needs all regions, and no  *)
-(* message has to arrive: any one region may be lost.                      *)
+(* A proposer that finds an undecided version proposes it again. Otherwise *)
+(* it derives the next version from the latest one. A strong read queries  *)
+(* a quorum, and returns the latest version if that is known to be chosen. *)
+(* No step needs all regions and no message has to arrive, so any one      *)
+(* region may fail.                                                        *)
 (*                                                                         *)
-(* Left out, and why that is safe:                                         *)
-(*  - Replicas inside a region (Replication): a step is an entry of a log. *)
-(*  - What an item has in it: a write is known by its first ballot.        *)
-(*  - How a chosen version gets to those that lack it: as any copy does.    *)
-(*  - The witness: it is a region that no client asks.                     *)
+(* Omitted, and why that is safe:                                          *)
+(* - Replicas within a region (Replication). Each step is one log entry.   *)
+(* - The item's contents. A write is identified by its first ballot.       *)
+(* - How a chosen version reaches the regions that lack it. It is          *)
+(*   replicated like any other copy of an item.                            *)
+(* - The witness, which is simply a region that serves no clients.         *)
 (***************************************************************************)
 EXTENDS Naturals, FiniteSets
 
@@ -24,16 +27,17 @@ ASSUME Ballots \subseteq Nat \ {0}
 
 Quorums == {Q \in SUBSET Regions : Cardinality(Q) = Cardinality(Regions) \div 2 + 1}
 
-(* A vote is a version, the write that makes it, and the ballot in which it *)
-(* was accepted; or this one, where it is known to be chosen.               *)
+\* A vote consists of a version, the write that creates it, and the ballot in
+\* which it was accepted. The special ballot Learned marks a vote that is known
+\* to be chosen.
 Learned == 0
 
 VARIABLES
-  promised,   \* of each region: it accepts in no ballot below
-  vote,       \* of each region: the latest that it has accepted or learned
-  promises,   \* answers to proposers that have not proposed yet
-  proposals,  \* one for a ballot at most
-  accepts     \* answers to proposals
+  promised,   \* per region: the highest ballot promised
+  vote,       \* per region: the latest vote that it has accepted or learned
+  promises,   \* phase 1b messages to proposers that have not yet proposed
+  proposals,  \* phase 2a messages, at most one per ballot
+  accepts     \* phase 2b messages
 
 vars == <<promised, vote, promises, proposals, accepts>>
 
@@ -44,12 +48,13 @@ Init ==
   /\ proposals = {}
   /\ accepts = {}
 
+\* Vote a is more recent than vote b.
 IsAbove(a, b) ==
   \/ a.version > b.version
   \/ /\ a.version = b.version /\ b.ballot # Learned
      /\ a.ballot = Learned \/ a.ballot > b.ballot
 
-(* Of the votes of a quorum.  What all of them have accepted is chosen. *)
+\* The most recent of a quorum's votes. If they are all the same, it is chosen.
 Latest(votes) ==
   LET top == CHOOSE a \in votes : \A b \in votes : ~IsAbove(b, a)
   IN IF votes = {top} THEN [top EXCEPT !.ballot = Learned] ELSE top
@@ -61,13 +66,16 @@ Chosen ==
 IsProposed(b) == \E p \in proposals : p.ballot = b
 
 -----------------------------------------------------------------------------
-(* A region promises each ballot once, so no two proposers get a quorum for it. *)
+\* A region promises each ballot only once, so two proposers cannot both get a
+\* quorum for it.
 Promise(r, b) ==
   /\ b > promised[r] /\ ~IsProposed(b)
   /\ promised' = [promised EXCEPT ![r] = b]
   /\ promises' = promises \cup {[from |-> r, ballot |-> b, vote |-> vote[r]]}
   /\ UNCHANGED <<vote, proposals, accepts>>
 
+\* With promises from a quorum, the proposer of b proposes the next version if
+\* the latest is chosen, and otherwise proposes the latest again.
 Propose(b) ==
   \E Q \in Quorums :
     LET own == {m \in promises : m.ballot = b}
@@ -89,7 +97,8 @@ Accept(r, b) ==
     /\ accepts' = accepts \cup {[from |-> r, ballot |-> b]}
     /\ UNCHANGED <<promises, proposals>>
 
-(* From the proposer, a reader or a carrier.  A later proposal stays. *)
+\* Region r learns of a chosen version from the proposer, a reader or background
+\* replication. This never replaces a more recent vote.
 Learn(r, b) ==
   \E p \in Chosen :
     LET known == [p EXCEPT !.ballot = Learned]
@@ -106,14 +115,15 @@ Next ==
 Spec == Init /\ [][Next]_vars
 
 -----------------------------------------------------------------------------
+\* At most one write is chosen for each version.
 AgreementInv == \A p, q \in Chosen : p.version = q.version => p.write = q.write
 
-(* A write is made of a version that is chosen: none is lost. *)
+\* Every proposed version follows a chosen one, so no write is lost.
 ChainInv ==
   \A p \in proposals : p.version = 1 \/ \E q \in Chosen : q.version = p.version - 1
 
-(* Every quorum shows every write that may have been acknowledged, and *)
-(* takes nothing for chosen that is not.                               *)
+\* Every quorum reveals a version at least as recent as any chosen one, and
+\* reports a version as chosen only if it is.
 ReadInv ==
   \A Q \in Quorums :
     LET top == Latest({vote[r] : r \in Q})
