@@ -1,38 +1,40 @@
 --------------------------- MODULE IndexBackfill ---------------------------
 (***************************************************************************)
-(* A global secondary index is made for a table that is there already and  *)
-(* is written to, and dropped again.                                       *)
+(* Creates a global secondary index on an existing table that is being     *)
+(* written, and drops it again. The marks and feeders are those of         *)
+(* IndexFeed.                                                              *)
 (*                                                                         *)
-(* Whoever writes items knows their table as it was a while ago, so no     *)
-(* writer can be trusted to know the index.  The group of the items decides*)
-(* instead: from one entry of its log on, the fence, every write leaves a  *)
-(* mark for the index, and before it none does.  Then a feeder goes through*)
-(* the items.  For each it does what it would do for a mark that names the *)
-(* entry of the item as it was found; what changes the item later leaves a *)
-(* mark of its own.                                                        *)
+(* Writers use a cached table definition, so none can be relied on to know *)
+(* about the new index. The replication group that holds the items decides *)
+(* instead. After a particular entry in its log, the fence, every write    *)
+(* leaves a mark for the index, and before it none does. A feeder then     *)
+(* scans the items. It handles each as if it had a mark for the index key  *)
+(* of the item as scanned. Any later change to the item leaves its own     *)
+(* mark.                                                                   *)
 (*                                                                         *)
-(* To drop an index, its groups are told first to take no entries of it any*)
-(* more.  After that its entries go.                                       *)
+(* To drop an index, its groups are first told to reject new entries. Then *)
+(* the existing entries are deleted.                                       *)
 (*                                                                         *)
-(* Left out, and why that is safe:                                         *)
-(*  - Other items: an index is filled once each was filled, and they share *)
-(*    nothing but the count, which only refuses more with more of them.    *)
-(*  - How writers come to know the index: a write that names it too early  *)
-(*    leaves no mark for it; one that does not name it is refused after the*)
-(*    fence, and made again with what the table is now.                    *)
+(* Omitted, and why that is safe:                                          *)
+(* - Other items. The index is filled once every item is. Items share only *)
+(*   `count`, so more items can only cause more rejected writes.           *)
+(* - How writers learn of the index. A write that names it before the      *)
+(*   fence leaves no mark for it. After the fence, a write that does not   *)
+(*   name it is rejected, and retried with the current table definition.   *)
 (***************************************************************************)
 EXTENDS IndexFeed
 
 VARIABLES
-  fenced,    \* writes of the item leave marks for the index
-  life       \* of the index: it is made, filled, then gone, and emptied
+  fenced,    \* the fence is logged, so writes leave marks for the index
+  life       \* the index's state: "made" (being backfilled), "filled", "gone"
+             \* (dropped) or "emptied"
 
 allVars == <<vars, fenced, life>>
 
 BackfillInit == Init /\ fenced = FALSE /\ life = "made"
 
 -----------------------------------------------------------------------------
-(* Before the fence, nobody is told of a write. *)
+\* Before the fence, a write leaves no mark.
 WriteUnmarked(k) ==
   /\ ~fenced
   /\ item.write < WritesMax
@@ -49,12 +51,13 @@ Fence ==
   /\ fenced' = TRUE
   /\ UNCHANGED <<vars, life>>
 
-(* No write has the number 0. *)
+\* The pseudo-mark for an item found by the scan. No real write has number 0.
 Found == [write |-> 0, keys |-> {item.key} \ {None}]
 
+\* Feeder f is working on the scan rather than on real marks.
 Fills(f) == \E m \in feeder[f].marks : m.write = 0
 
-(* A feeder finds the item on its way through the table, and goes on as with a mark. *)
+\* The scan of feeder f reaches the item, and f handles it as it would a mark.
 Find(f) ==
   /\ life = "made"
   /\ fenced
@@ -65,17 +68,20 @@ Find(f) ==
 
 Feed(f) == (Take(f) \/ Locate(f) \/ Read(f) \/ Crash(f)) /\ UNCHANGED <<fenced, life>>
 
-(* With the last item the index is filled, and may be read. *)
+\* Feeder f finishes its work. If that was the scan, the index is now filled and
+\* may be read.
 End(f) ==
   /\ life' = IF Fills(f) /\ life = "made" THEN "filled" ELSE life
   /\ Clear(f)
   /\ UNCHANGED fenced
 
+\* The index's groups still accept new entries.
 IsTaken == life \in {"made", "filled"}
 
 TakeEntries(w) == IsTaken /\ Apply(w) /\ UNCHANGED <<fenced, life>>
 
-(* A dropped index takes only deletions, and its feeder is told that all is well. *)
+\* A dropped index applies only the deletions in a write, but still reports
+\* success to the feeder.
 PassOver(w) ==
   /\ ~IsTaken
   /\ w \in sent
@@ -86,7 +92,8 @@ PassOver(w) ==
   /\ Tell(w, "applied")
   /\ UNCHANGED <<item, marks, crashes, fenced, life>>
 
-(* No mark is stored for an item that was found, so its feeder tries again itself. *)
+\* The scan has no stored mark to fall back on, so if its write is rejected, the
+\* feeder retries from memory.
 Retry(w) ==
   /\ w.count # count
   /\ sent' = sent \ {w}
@@ -104,6 +111,7 @@ Drop ==
   /\ life' = "gone"
   /\ UNCHANGED <<vars, fenced>>
 
+\* The entries of a dropped index are deleted.
 Empty ==
   /\ life = "gone"
   /\ life' = "emptied"
@@ -138,11 +146,12 @@ LiveBackfillSpec == BackfillSpec /\ BackfillFairness
 -----------------------------------------------------------------------------
 BackfillTypeOK == TypeOK /\ fenced \in BOOLEAN /\ life \in {"made", "filled", "gone", "emptied"}
 
-(* Once it is filled it is as any other index: without marks it is as the item is. *)
+\* Once filled, the index matches the item whenever no marks are pending.
 FilledInv == life = "filled" /\ marks = {} => index = Right
 
-(* Nothing of it comes back, whatever was on its way. *)
+\* No delayed write adds an entry to an index that has been emptied.
 EmptiedInv == life = "emptied" => \A k \in Keys : index[k] = 0
 
+\* The index is eventually filled or dropped.
 FilledProp == <>(life # "made")
 =============================================================================

@@ -1,38 +1,40 @@
 ----------------------------- MODULE IndexFeed -----------------------------
 (***************************************************************************)
-(* How the entries of a global secondary index follow the items of its     *)
-(* table.  They stand in other groups, so no entry of a log writes both.   *)
-(* The entry that writes an item leaves a mark beside it, which names the  *)
-(* entries of the index that may have to change.  A feeder takes marks,    *)
-(* reads where the index stands, then the item, and writes what follows    *)
-(* from it, if the index still stands there.  Only then the marks go.      *)
+(* Asynchronous maintenance of a global secondary index, for one item. The *)
+(* index entries are stored in other replication groups than the item, so  *)
+(* no single log entry can write both.                                     *)
 (*                                                                         *)
-(* Any number of feeders may be at work, crash, and be late.               *)
+(* Instead, the log entry that writes an item also stores a mark next to   *)
+(* it, which lists the index keys whose entries may have to change. A      *)
+(* background worker, the feeder, picks up marks, reads the index's write  *)
+(* counter, and then reads the item. It writes the resulting entries on    *)
+(* condition that the counter is unchanged, and only then deletes the      *)
+(* marks. Any number of feeders may run, crash or be delayed.              *)
 (*                                                                         *)
-(* Left out, and why that is safe:                                         *)
-(*  - Other items: their marks and entries have other keys.                *)
-(*  - Other groups of the index: each has a count of its own, and marks go *)
-(*    when all have taken what follows from them.                          *)
-(*  - The logs of both groups: a write happens once, or not (Replication). *)
+(* Omitted, and why that is safe:                                          *)
+(* - Other items, whose marks and entries have different keys.             *)
+(* - Other groups of the index. Each has its own counter, and marks are    *)
+(*   deleted only when all groups have applied their entries.              *)
+(* - The logs of both groups. A write happens at most once (Replication).  *)
 (***************************************************************************)
 EXTENDS Naturals, FiniteSets
 
 CONSTANTS
   Feeders,
-  Keys,        \* where the item's entry may stand in the index
+  Keys,        \* the index keys that the item may have
   WritesMax,
   CrashMax
 
 None == "none"
 
 VARIABLES
-  item,      \* where its entry belongs, and how often it was written
-  marks,     \* left by writes: which, and the keys that it touched
-  index,     \* of each key the write whose entry stands there; 0: none
-  count,     \* how often the index was written
-  feeder,    \* what each feeder has read so far
-  sent,      \* writes on their way to the index
-  crashes    \* auxiliary: crashes so far
+  item,      \* the item's index key or None, and the number of its latest write
+  marks,     \* pending marks: each has a write's number and the keys it affects
+  index,     \* per key: the write that its entry reflects, or 0 for no entry
+  count,     \* the index's write counter
+  feeder,    \* each feeder's phase, and the data it has read so far
+  sent,      \* the index writes in transit
+  crashes    \* history variable: the number of crashes so far
 
 vars == <<item, marks, index, count, feeder, sent, crashes>>
 
@@ -48,7 +50,8 @@ Init ==
   /\ crashes = 0
 
 -----------------------------------------------------------------------------
-(* The item is written, and its mark with it, unless no entry can change. *)
+\* A client writes the item with index key k. The same step leaves a mark,
+\* unless no index entry is affected.
 Write(k) ==
   /\ item.write < WritesMax
   /\ item' = [key |-> k, write |-> item.write + 1]
@@ -57,14 +60,17 @@ Write(k) ==
                  ELSE marks \cup {[write |-> item.write + 1, keys |-> keys]}
   /\ UNCHANGED <<index, count, feeder, sent, crashes>>
 
-(* Any of them, in any order: those that wait for a group that is away are passed. *)
+\* Feeder f picks up any subset of the marks. In practice it skips marks whose
+\* index group is unavailable.
 Take(f) ==
   /\ feeder[f].phase = "idle"
   /\ \E some \in (SUBSET marks) \ {{}} :
        feeder' = [feeder EXCEPT ![f] = [Idle EXCEPT !.phase = "taken", !.marks = some]]
   /\ UNCHANGED <<item, marks, index, count, sent, crashes>>
 
-(* Where the index stands: before the item is read, so that nothing newer is overwritten. *)
+\* In Locate, feeder f reads the index's counter. In Read, it then reads the
+\* item and sends the conditional write. This order ensures that it cannot
+\* overwrite a newer entry.
 Locate(f) ==
   /\ feeder[f].phase = "taken"
   /\ feeder' = [feeder EXCEPT ![f].phase = "located", ![f].count = count]
@@ -78,8 +84,9 @@ Read(f) ==
   /\ UNCHANGED <<item, marks, index, count, crashes>>
 
 (***************************************************************************)
-(* The index takes a write that was made for where it stands, and no other.*)
-(* Its feeder is told, if it still waits for this one.                     *)
+(* The index applies a write w only if w's counter is current, and         *)
+(* otherwise refuses it. Tell passes the result to w's feeder, provided    *)
+(* that the feeder is still waiting for this write (Waits).                *)
 (***************************************************************************)
 Entry(w, k) == IF w.item.key = k THEN w.item.write ELSE 0
 
@@ -114,14 +121,14 @@ Refuse(w) ==
 
 Deliver == \E w \in sent : Apply(w) \/ Refuse(w)
 
-(* The marks that were taken go; later ones stay. *)
+\* Feeder f deletes the marks that it picked up. Later marks remain.
 Clear(f) ==
   /\ feeder[f].phase = "applied"
   /\ marks' = marks \ feeder[f].marks
   /\ feeder' = [feeder EXCEPT ![f] = Idle]
   /\ UNCHANGED <<item, index, count, sent, crashes>>
 
-(* What it has sent may still arrive. *)
+\* Feeder f crashes. A write that it has sent may still arrive.
 Crash(f) ==
   /\ feeder[f].phase # "idle"
   /\ crashes < CrashMax
@@ -151,14 +158,15 @@ TypeOK ==
   /\ \A f \in Feeders : feeder[f].phase \in {"idle", "taken", "located", "sent", "applied"}
   /\ crashes \in 0..CrashMax
 
+\* The correct contents of the index for the item's current state.
 Right == [k \in Keys |-> IF item.key = k THEN item.write ELSE 0]
 
-(* Nothing is lost, and nothing stale stays: without marks the index is as the item is. *)
+\* When no marks are pending, the index has no missing or stale entries.
 RestInv == marks = {} => index = Right
 
-(* The index never goes back to an older write of the item. *)
+\* An index entry never reverts to an older write of the item.
 ForwardProp == [][\A k \in Keys : index'[k] = 0 \/ index'[k] >= index[k]]_index
 
-(* Once nobody writes, the index is right for good. *)
+\* Once writes stop, the index eventually becomes correct and stays so.
 FedProp == <>[](index = Right)
 =============================================================================

@@ -1,28 +1,33 @@
 ----------------------------- MODULE IndexSplit -----------------------------
 (***************************************************************************)
-(* Groups split while an index is fed: the one that has the item, and the  *)
-(* one that has its entries.  Marks stay where they were left, so that     *)
-(* feeders of the parent and of its child may be at work for one item.     *)
-(* They heed one count in each group of the index, which has the name of   *)
-(* the group that both came from.                                          *)
+(* Extends IndexFeed with splits of the group that holds the item and of   *)
+(* the group that holds its index entries.                                 *)
 (*                                                                         *)
-(* Left out, and why that is safe:                                         *)
-(*  - Where the item is read: whoever has it answers, or nobody (Split).   *)
+(* Marks stay in the group in which they were written, so feeders of both  *)
+(* the parent and the child may be working on the same item. They must     *)
+(* therefore share one write counter in each index group. The counter is   *)
+(* named after the original group from which both descend.                 *)
+(*                                                                         *)
+(* Omitted, and why that is safe:                                          *)
+(* - Which group the item is read from. Either its current owner answers,  *)
+(*   or the read fails (Split).                                            *)
 (***************************************************************************)
 EXTENDS IndexFeed, Sequences
 
-CONSTANT Late   \* those of the feeders that feed from the child
+CONSTANT Late   \* the feeders that process the child's marks
 
 VARIABLES
-  cut,       \* the writes up to this one left their marks with the parent
-  apart,     \* the count with which the group of the entries split; 0: it has not
-  writers    \* auxiliary: for each write of the index, whether it came from the child
+  cut,       \* the item's last write whose mark is in the parent
+  apart,     \* the counter's value when the index group split, or 0 if it has not
+  writers    \* history variable: for each index write, whether a feeder of the
+             \* child made it
 
 splitVars == <<vars, cut, apart, writers>>
 
 SplitInit == Init /\ cut = WritesMax /\ apart = 0 /\ writers = <<>>
 
 -----------------------------------------------------------------------------
+\* The marks stored in the group that feeder f works for.
 Mine(f) == {m \in marks : (m.write > cut) = (f \in Late)}
 
 TakeMine(f) ==
@@ -44,18 +49,21 @@ RefuseWrite(w) == Refuse(w) /\ UNCHANGED <<cut, apart, writers>>
 
 DeliverWrite == \E w \in sent : TakeWrite(w) \/ RefuseWrite(w)
 
-(* A feeder learns of the split after it has located the parent, and begins again. *)
+\* Feeder f learns that the index group has split since f read its counter, and
+\* starts over.
 NoticeSplit(f) ==
   /\ feeder[f].phase = "located" /\ feeder[f].count < apart
   /\ feeder' = [feeder EXCEPT ![f] = Idle]
   /\ UNCHANGED <<item, marks, index, count, sent, crashes, cut, apart, writers>>
 
+\* The item's group splits, and the item moves to the child.
 SplitTable ==
   /\ cut = WritesMax /\ item.write < WritesMax
   /\ cut' = item.write
   /\ UNCHANGED <<vars, apart, writers>>
 
-(* What was made for the parent is refused there, and not sent on to the child. *)
+\* The index group splits, which advances the counter. Writes prepared before
+\* the split are therefore refused, and are not forwarded to the child.
 SplitIndex ==
   /\ apart = 0
   /\ apart' = count + 1

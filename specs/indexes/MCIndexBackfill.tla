@@ -1,4 +1,5 @@
 -------------------------- MODULE MCIndexBackfill --------------------------
-(* Bounds for the models of IndexBackfill: all of them constants of the spec. *)
+\* The root module for the finite models of IndexBackfill, in which an index is
+\* created and dropped during writes. Each cfg sets the bounds.
 EXTENDS IndexBackfill
 =============================================================================

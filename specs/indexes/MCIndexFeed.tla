@@ -1,4 +1,5 @@
 ---------------------------- MODULE MCIndexFeed ----------------------------
-(* Bounds for the models of IndexFeed: all of them constants of the spec. *)
+\* The root module for the finite models of IndexFeed, in which background
+\* workers update an index and may crash. Each cfg sets the bounds.
 EXTENDS IndexFeed
 =============================================================================

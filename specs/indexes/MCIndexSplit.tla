@@ -1,4 +1,5 @@
 ---------------------------- MODULE MCIndexSplit ----------------------------
-(* Bounds for the models of IndexSplit: all of them constants of the spec. *)
+\* The root module for the finite model of IndexSplit, in which groups split
+\* while an index is being updated. The cfg sets the bounds.
 EXTENDS IndexSplit
 =============================================================================
