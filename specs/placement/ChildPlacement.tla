@@ -1,41 +1,48 @@
 --------------------------- MODULE ChildPlacement ---------------------------
 (***************************************************************************)
-(* How a table is deleted while one of its groups splits.  The parent's    *)
-(* log tells its members to fork a child, each on its own disk.  The       *)
-(* child's number stands in the table's record before anybody asks for     *)
-(* that; and a child is struck off only once most disks have dropped its   *)
-(* number, even if nobody has seen it, since until then it may come.       *)
+(* Tracks the child group of a split in the table's metadata record, when  *)
+(* the table is deleted during the split or the split is abandoned.        *)
 (*                                                                         *)
-(* And how a split is given up.  Any splitter goes on with a number that   *)
-(* it finds in the record, and its requests may come at any time.  So the  *)
-(* record names a generation of the parent, the child is asked for in no   *)
-(* other, and it is struck off only once that one is over.  What stands in *)
-(* no record is dropped, with its items.                                   *)
+(* Deletion. An entry in the parent's log tells each member to fork a      *)
+(* replica of the child on its own disk. The child's group number is       *)
+(* stored in the record before any split is requested. The child is        *)
+(* removed from the record only after a majority of disks have dropped its *)
+(* number. This holds even if no replica of it has been seen, because      *)
+(* until then one could still appear.                                      *)
 (*                                                                         *)
-(* Left out, and why that is safe:                                         *)
-(*  - What the groups hold, and who serves which key while they split: a   *)
-(*    deleted table has neither.                                           *)
-(*  - Lost disks: they fork nothing (Placement).                           *)
+(* Abandoning a split. Any splitter (a process that carries out splits)    *)
+(* may resume a split that it finds in the record, and its requests may    *)
+(* arrive at any time. The record therefore names a generation, or         *)
+(* version, of the parent's range. The split is requested in that          *)
+(* generation only, and the child is removed from the record only once     *)
+(* that generation has ended. This matters because a group that is in no   *)
+(* record gets deleted, together with its items.                           *)
+(*                                                                         *)
+(* Omitted, and why that is safe:                                          *)
+(* - The groups' contents, and which group serves which key during the     *)
+(*   split. Neither matters for a deleted table.                           *)
+(* - Lost disks, which fork nothing (Placement).                           *)
 (***************************************************************************)
 EXTENDS Naturals, FiniteSets, Quorum
 
 CONSTANTS
-  Disks,       \* the members of the parent, and so of the child
-  Splitters,   \* control planes, and runs of `triad split`
-  Generations  \* so many the parent has at most
+  Disks,       \* the members of the parent, and therefore of the child
+  Splitters,   \* control plane processes, and runs of `triad split`
+  Generations  \* a bound on the parent's generation
 
 VARIABLES
-  table,      \* what its record says: active, deleting, deleted
-  child,      \* what the record says of the child: none, listed, born, refused, ended
-  reserved,   \* the generation that the record names
-  generation, \* of the parent, until it splits
-  working,    \* by splitters: the generation that each asks in, or 0
-  givenUp,    \* the splitters that have seen theirs end without a split
-  asked,      \* the generations that it was asked in
-  split,      \* the parent's log has the entry
+  table,      \* the table's state in its record
+  child,      \* the child's state in the record: "none", "listed" (reserved),
+              \* "born" (confirmed), "refused" (abandoned) or "ended" (deleted)
+  reserved,   \* the parent's generation as stored in the record
+  generation, \* the parent's actual generation, until it splits
+  working,    \* per splitter: the generation it requests the split in, or 0
+  givenUp,    \* the splitters that saw their generation end without a split
+  asked,      \* the generations in which the split has been requested
+  split,      \* the parent's log contains the split entry
   parents,    \* the disks with a replica of the parent
-  children,   \* those with one of the child
-  dropped     \* those that will not bear the child any more
+  children,   \* the disks with a replica of the child
+  dropped     \* the disks that will never create a replica of the child again
 
 asking == <<reserved, generation, working, givenUp, asked>>
 vars == <<table, child, asking, split, parents, children, dropped>>
@@ -60,6 +67,8 @@ Init ==
   /\ children = {} /\ dropped = {}
 
 -----------------------------------------------------------------------------
+\* A splitter stores the child's number and the parent's generation in the
+\* record.
 Reserve ==
   /\ table = "active"
   /\ child = "none"
@@ -68,7 +77,8 @@ Reserve ==
   /\ UNCHANGED <<table, generation, working, givenUp, asked, split, parents,
                  children, dropped>>
 
-(* A splitter takes the number up: the one that reserved it, or another. *)
+\* Splitter s starts work on the reserved split. It need not be the splitter
+\* that reserved it.
 GoOn(s) ==
   /\ table = "active" /\ child = "listed"
   /\ working[s] = 0
@@ -76,21 +86,23 @@ GoOn(s) ==
   /\ UNCHANGED <<table, child, reserved, generation, givenUp, asked, split,
                  parents, children, dropped>>
 
-(* It does not look at the record again. *)
+\* Splitter s asks the parent to split, without reading the record again.
 Ask(s) ==
   /\ working[s] = generation /\ ~split
   /\ asked' = asked \cup {working[s]}
   /\ UNCHANGED <<table, child, reserved, generation, working, givenUp, split,
                  parents, children, dropped>>
 
-(* A splitter that was refused writes the next one, or another child comes. *)
+\* The parent's generation advances, because a splitter whose request was
+\* refused advances it or because a different child splits off.
 EndGeneration ==
   /\ ~split /\ generation < Generations
   /\ generation' = generation + 1
   /\ UNCHANGED <<table, child, reserved, working, givenUp, asked, split,
                  parents, children, dropped>>
 
-(* It reads that the parent has another generation, and not this child. *)
+\* Splitter s sees that the parent has moved to another generation without
+\* creating this child.
 GiveUp(s) ==
   /\ working[s] \notin {0, generation}
   /\ ~split
@@ -98,28 +110,29 @@ GiveUp(s) ==
   /\ UNCHANGED <<table, child, reserved, generation, working, asked, split,
                  parents, children, dropped>>
 
-(* Some time later it strikes the child off. *)
+\* Some time later, splitter s removes the child from the record.
 RefuseChild(s) ==
   /\ s \in givenUp
   /\ table = "active" /\ child = "listed"
   /\ child' = "refused"
   /\ UNCHANGED <<table, asking, split, parents, children, dropped>>
 
-(* While most of its members are there, the parent can choose the entry. *)
+\* The parent commits the split entry, which needs a majority of its replicas.
 Split ==
   /\ generation \in asked /\ ~split
   /\ IsQuorum(parents, Disks)
   /\ split' = TRUE
   /\ UNCHANGED <<table, child, asking, parents, children, dropped>>
 
-(* A splitter reads that the parent has this child, and records that. *)
+\* Splitter s sees that the parent has split, and records the child as
+\* confirmed.
 Confirm(s) ==
   /\ working[s] # 0 /\ split
   /\ table = "active" /\ child = "listed"
   /\ child' = "born"
   /\ UNCHANGED <<table, asking, split, parents, children, dropped>>
 
-(* A member applies the entry. *)
+\* A member applies the split entry and creates its replica of the child.
 Fork(d) ==
   /\ split
   /\ d \in parents
@@ -139,7 +152,8 @@ DropParent(d) ==
   /\ parents' = parents \ {d}
   /\ UNCHANGED <<table, child, asking, split, children, dropped>>
 
-(* Also on a disk that has not forked it yet: now it never will. *)
+\* Disk d drops the child. If it has not forked the child yet, it now never
+\* will.
 DropChild(d) ==
   /\ table # "active"
   /\ child \in {"listed", "ended"}
@@ -150,7 +164,7 @@ DropChild(d) ==
 
 ParentEnded == ~IsQuorum(parents, Disks)
 
-(* Most of its members are gone for good. *)
+\* A majority of disks have dropped the child permanently.
 EndChild ==
   /\ table = "deleting"
   /\ child = "listed"
@@ -158,6 +172,7 @@ EndChild ==
   /\ child' = "ended"
   /\ UNCHANGED <<table, asking, split, parents, children, dropped>>
 
+\* The table's record is removed, which completes the deletion.
 Strike ==
   /\ table = "deleting"
   /\ child # "listed"
@@ -190,11 +205,12 @@ Fairness ==
 LiveSpec == Spec /\ Fairness
 
 -----------------------------------------------------------------------------
-(* Nothing of a deleted table serves, whatever comes late. *)
+\* No group of a deleted table can serve, even if delayed steps still happen.
 DeletedInv == table = "deleted" => ~IsQuorum(parents, Disks) /\ ~IsQuorum(children, Disks)
 
-(* A child that has items is never struck off a table that stays. *)
+\* A child that exists, and so holds items, is never abandoned.
 ListedInv == split => child # "refused"
 
+\* Every deletion eventually completes.
 DeletedProp == table = "deleting" ~> table = "deleted"
 =============================================================================

@@ -1,4 +1,5 @@
 -------------------------- MODULE MCChildPlacement --------------------------
-(* Bounds for the models of ChildPlacement: all of them constants of the spec. *)
+\* The root module for the finite model of ChildPlacement, in which a table is
+\* deleted while its group splits. The cfg sets the bounds.
 EXTENDS ChildPlacement
 =============================================================================

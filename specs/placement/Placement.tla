@@ -1,35 +1,40 @@
 ----------------------------- MODULE Placement -----------------------------
 (***************************************************************************)
-(* How a table gets its replication group, and how the group goes with it. *)
-(* The table's record gives each group a number and the disks of its       *)
-(* members; then messages begin the replicas there, some of them late.  A  *)
-(* disk has an id since it was formatted, and writes down every number     *)
-(* that it has borne or dropped, in one step with that: it never bears one *)
-(* twice.  So nothing has to be waited for.                                *)
+(* Creates a table's replication group, and deletes it with the table. The *)
+(* table's metadata record gives each group a number and lists its         *)
+(* members' disks. Start messages, which may be delayed, then create the   *)
+(* replicas on those disks.                                                *)
 (*                                                                         *)
-(* Left out, and why that is safe:                                         *)
-(*  - Other partitions of the table: each has numbers of its own.          *)
-(*  - The protocol of a group (Replication): a majority whose logs say the *)
-(*    same members may elect, and has what any of them has.                *)
-(*  - Later members (Membership): they come under names of their own.      *)
+(* A disk gets a unique id when it is formatted. Whenever it creates or    *)
+(* drops a replica, it records the group number in the same atomic step,   *)
+(* and it never creates a replica for a recorded number. Delayed start     *)
+(* messages are therefore harmless, and no step has to wait for them.      *)
+(*                                                                         *)
+(* Omitted, and why that is safe:                                          *)
+(* - The table's other partitions, each of which has its own numbers.      *)
+(* - The group's protocol (Replication). Any majority of replicas that     *)
+(*   agree on the membership may elect a leader, which then has every      *)
+(*   write that any of them has.                                           *)
+(* - Members that are added later (Membership), which have new names.      *)
 (***************************************************************************)
 EXTENDS Naturals, FiniteSets, Quorum
 
 CONSTANTS
-  Disks,       \* by the ids that they got as they were formatted
-  Choices,     \* the sets of disks that a group may be given
-  NumbersMax,
-  LossMax
+  Disks,       \* the ids that the disks were given when they were formatted
+  Choices,     \* the sets of disks on which a group may be placed
+  NumbersMax,  \* the highest group number
+  LossMax      \* the maximum number of lost disks
 
 Numbers == 1..NumbersMax
 
 VARIABLES
-  table,     \* what its record says of the table
-  groups,    \* of each number, what the record says of its group, and the members
-  starts,    \* messages that begin replicas: each may come at any time
-  known,     \* of each disk, the numbers that it has borne or dropped
-  replicas,  \* on which disk, of which number, with which members; and whether it has the write
-  lost,      \* disks that are gone for good
+  table,     \* the table's state in its record
+  groups,    \* per group number: its phase and members in the record
+  starts,    \* the start messages sent; each may arrive at any time
+  known,     \* per disk: the group numbers that it has created or dropped
+  replicas,  \* each replica's disk, group number and members, and whether it
+             \* holds the write
+  lost,      \* the disks that are permanently lost
   acked      \* the groups whose write was acknowledged
 
 vars == <<table, groups, starts, known, replicas, lost, acked>>
@@ -55,16 +60,17 @@ Init ==
   /\ acked = {}
 
 -----------------------------------------------------------------------------
-(* The disks of a set on which a group stands with these members. *)
+\* The disks that hold a replica of group n with exactly this membership.
 Standing(n, members) ==
   {d \in members : \E r \in replicas : r.disk = d /\ r.number = n /\ r.members = members}
 
-(* The members that will never hold a replica of the number, again or at all. *)
+\* The members of group n that hold no replica of it and never will.
 Without(n) ==
   {d \in groups[n].members :
      d \in lost \/ (n \in known[d] /\ ~\E r \in replicas : r.disk = d /\ r.number = n)}
 
-(* A number that was never used, while the table has no group. *)
+\* The table, which has no live group, reserves an unused number and sends start
+\* messages.
 Reserve(n, members) ==
   /\ table = "making"
   /\ groups[n].phase = "free"
@@ -74,8 +80,8 @@ Reserve(n, members) ==
   /\ UNCHANGED <<table, known, replicas, lost, acked>>
 
 (***************************************************************************)
-(* A member does not come in time, or is thought not to: the table takes   *)
-(* another number.                                                         *)
+(* A member fails to start in time, or appears to. The table abandons      *)
+(* group n, and will reserve another number.                               *)
 (***************************************************************************)
 GiveUp(n) ==
   /\ groups[n].phase = "making"
@@ -83,7 +89,8 @@ GiveUp(n) ==
   /\ groups' = [groups EXCEPT ![n].phase = "ending"]
   /\ UNCHANGED <<table, starts, known, replicas, lost, acked>>
 
-(* Most members are there: the group elects a leader, and the table is there. *)
+\* A majority of replicas exist, so the group can elect a leader and the table
+\* becomes active.
 Confirm(n) ==
   /\ groups[n].phase = "making"
   /\ IsQuorum(Standing(n, groups[n].members), groups[n].members)
@@ -91,7 +98,8 @@ Confirm(n) ==
   /\ table' = "active"
   /\ UNCHANGED <<starts, known, replicas, lost, acked>>
 
-(* A message comes, maybe late: the disk has not borne the number, nor dropped it. *)
+\* Disk d receives a start message, possibly late, and creates a replica unless
+\* it has already created or dropped this group.
 Bear(d, n) ==
   /\ d \notin lost
   /\ n \notin known[d]
@@ -103,7 +111,8 @@ Bear(d, n) ==
   /\ known' = [known EXCEPT ![d] = @ \cup {n}]
   /\ UNCHANGED <<table, groups, starts, lost, acked>>
 
-(* Also where the replica has not come yet: it will not. *)
+\* Disk d drops group n. If it has not created the replica yet, it now never
+\* will.
 Drop(d, n) ==
   /\ d \notin lost
   /\ d \in groups[n].members
@@ -113,14 +122,16 @@ Drop(d, n) ==
   /\ known' = [known EXCEPT ![d] = @ \cup {n}]
   /\ UNCHANGED <<table, groups, starts, lost, acked>>
 
-(* Most members are gone for good: whatever comes late, nobody is elected. *)
+\* A majority of the members are permanently gone, so the group can never elect
+\* a leader, even if delayed start messages arrive.
 End(n) ==
   /\ groups[n].phase = "ending"
   /\ IsQuorum(Without(n), groups[n].members)
   /\ groups' = [groups EXCEPT ![n].phase = "ended"]
   /\ UNCHANGED <<table, starts, known, replicas, lost, acked>>
 
-(* At any time: while its group is made, or written to. *)
+\* A table may be deleted at any time, even while its group is being created or
+\* written.
 DeleteTable ==
   /\ table \in {"making", "active"}
   /\ table' = "deleting"
@@ -129,7 +140,7 @@ DeleteTable ==
        THEN [groups[n] EXCEPT !.phase = "ending"] ELSE groups[n]]
   /\ UNCHANGED <<starts, known, replicas, lost, acked>>
 
-(* The record goes, and the table's name is free. *)
+\* The table's record is removed, which frees its name.
 Strike ==
   /\ table = "deleting"
   /\ \A n \in Numbers : groups[n].phase \in {"free", "ended"}
@@ -137,7 +148,7 @@ Strike ==
   /\ UNCHANGED <<groups, starts, known, replicas, lost, acked>>
 
 -----------------------------------------------------------------------------
-(* The group is written to, and a majority has that. *)
+\* A write reaches the majority `some` of group n and is acknowledged.
 Write(n, some) ==
   /\ groups[n].phase = "made"
   /\ n \notin acked
@@ -148,7 +159,7 @@ Write(n, some) ==
   /\ acked' = acked \cup {n}
   /\ UNCHANGED <<table, groups, starts, known, lost>>
 
-(* Whatever is put in its place is another disk. *)
+\* Disk d is lost. Its replacement would have a different id.
 Lose(d) ==
   /\ d \notin lost
   /\ Cardinality(lost) < LossMax
@@ -170,7 +181,7 @@ Next ==
 
 Spec == Init /\ [][Next]_vars
 
-(* Whoever makes and deletes goes on; messages are sent until they come. *)
+\* The control plane keeps working, and resends messages until they arrive.
 Fairness ==
   /\ WF_vars(\E n \in Numbers, members \in Choices : Reserve(n, members))
   /\ WF_vars(\E n \in Numbers : Confirm(n) \/ End(n))
@@ -180,27 +191,29 @@ Fairness ==
 LiveSpec == Spec /\ Fairness
 
 -----------------------------------------------------------------------------
-(* The table has one group at a time. *)
+\* The table has at most one live group at a time.
 OneGroupInv ==
   Cardinality({n \in Numbers : groups[n].phase \in {"making", "made"}}) <= 1
 
-(* Members that can elect one of their own. *)
+\* The memberships under which group n has enough replicas to elect a leader.
 Electing(n) == {members \in Choices : IsQuorum(Standing(n, members), members)}
 
-(* Whoever may be elected finds what was acknowledged. *)
+\* Lacking(n) is the set of replicas without the write. By DurableInv, every
+\* majority that can elect a leader includes a replica with the acknowledged
+\* write.
 Lacking(n) == {r.disk : r \in {q \in replicas : q.number = n /\ ~q.written}}
 DurableInv ==
   \A n \in acked : \A members \in Electing(n) :
     ~IsQuorum(Lacking(n) \cap Standing(n, members), members)
 
-(* No two leaders of one number: a disk stands for one set of members alone. *)
+\* A group never has two memberships that could each elect a leader.
 OneLeaderInv == \A n \in Numbers : Cardinality(Electing(n)) <= 1
 
-(* What was struck off serves nobody, whatever comes late. *)
+\* A group that has ended, or whose table is deleted, can never elect a leader.
 EndedInv ==
   \A n \in Numbers : groups[n].phase = "ended" \/ table = "deleted" => Electing(n) = {}
 
-(* A table that was asked for comes, and one that is deleted goes. *)
+\* Table creation and deletion both eventually finish.
 MadeProp == table = "making" ~> table # "making"
 DeletedProp == table = "deleting" ~> table = "deleted"
 =============================================================================
