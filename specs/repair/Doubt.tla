@@ -1,41 +1,46 @@
 -------------------------------- MODULE Doubt --------------------------------
 (***************************************************************************)
-(* How a group goes on whose members may have forgotten the end of their   *)
-(* logs.  Where power fails during a sync, a log may lack a record that    *)
-(* intact ones follow.  Mostly it was never durable, and nobody was told   *)
-(* of it; but a disk that is damaged, or that had not synced what it said  *)
-(* it had, leaves the same.  Such a member is *in doubt*: it goes on from  *)
-(* what stands before the hole, and may have promised and accepted more.   *)
+(* Elections in a replication group whose members may have lost the tail   *)
+(* of their logs.                                                          *)
 (*                                                                         *)
-(* Members that are not in doubt elect leaders among themselves, as ever.  *)
-(* Who is in doubt counts only in a ballot that every member promised, and *)
-(* that began after its doubt: then whatever was chosen is held by one of  *)
-(* them, and nothing that the member forgot can come true any more.  It    *)
-(* takes over the log of that ballot, and is in doubt no longer.  To know  *)
-(* which ballots are that new it has every other member say what that one  *)
-(* has promised by now.                                                    *)
+(* After a power failure during an fsync, a log may have a hole: a missing *)
+(* record followed by intact ones. Usually that record was never durable   *)
+(* and never acknowledged. But a damaged disk, or one that falsely         *)
+(* reported a sync, leaves the same evidence. Such a member is "in doubt". *)
+(* It resumes from the state before the hole, and may have forgotten       *)
+(* promises and accepted entries.                                          *)
 (*                                                                         *)
-(* A member that is lost for good would be waited for for ever.  Once an   *)
-(* operator says so, "every member" means those that are left.  That keeps *)
-(* what was acknowledged unless a disk in doubt has lost what was durable, *)
-(* too; nobody can know whether one has, so no program decides it.         *)
+(* Members that are not in doubt elect leaders among themselves as usual.  *)
+(* A member in doubt counts only in a ballot that every member has         *)
+(* promised and that began after its doubt did. Any chosen value is then   *)
+(* held by one of the voters, and no ballot that the member has forgotten  *)
+(* can still succeed. The member adopts that ballot's log, which ends its  *)
+(* doubt. To find out which ballots are new enough, it asks every other    *)
+(* member for its current promise.                                         *)
 (*                                                                         *)
-(* Left out, and why that is safe:                                         *)
-(*  - Logs: they are inherited and joined whole (Replication), so a ballot *)
-(*    has one value here.                                                  *)
-(*  - Leases: nobody remembers one after a crash, hole or no hole.         *)
-(*  - Crashes without a hole: who is slow for ever does as much harm.      *)
+(* A permanently lost member would block this forever. Once an operator    *)
+(* declares a member lost, "every member" means the remaining ones. That   *)
+(* preserves acknowledged writes, unless a disk in doubt has also lost     *)
+(* durable data. There is no way to tell whether it has, so the decision   *)
+(* is never automatic.                                                     *)
+(*                                                                         *)
+(* Omitted, and why that is safe:                                          *)
+(* - Logs. They are inherited and joined whole (Replication), so here a    *)
+(*   ballot has a single value.                                            *)
+(* - Leases. Every crash erases them, with or without a hole.              *)
+(* - Crashes without a hole, which do no more harm than a member that is   *)
+(*   arbitrarily slow.                                                     *)
 (***************************************************************************)
 EXTENDS Naturals, FiniteSets, Quorum
 
 CONSTANTS
   Replicas,   \* the members of the group
-  Odd, Even,  \* those that lead the ballots with odd and with even numbers
-  Torn,       \* those whose power may fail during a sync
-  Frail,      \* those of them whose disks may lose what was durable
-  Mortal,     \* those that may be lost for good
-  BallotMax,  \* how many ballots there are
-  HoleMax     \* how often a crash leaves a hole in a log
+  Odd, Even,  \* the owners of the odd and of the even ballots
+  Torn,       \* the members that may lose power during an fsync
+  Frail,      \* the members of Torn whose disks may also lose durable data
+  Mortal,     \* the members that may be permanently lost
+  BallotMax,  \* the number of ballots
+  HoleMax     \* the maximum number of crashes that leave a hole
 
 Ballots == 1..BallotMax
 
@@ -47,21 +52,24 @@ ASSUME MembersAssumption ==
 
 VARIABLES
   doubt,     \* the members in doubt
-  promised,  \* the greatest ballot that a member promised
-  accepted,  \* the ballot whose value it holds; 0: none
-  told,      \* [of, by, promised] what a member in doubt was told since
-  joining,   \* [Replicas -> SUBSET Ballots] what it promised in this doubt
-  asking,    \* the ballots whose owners still wait for promises
-  promises,  \* every promise ever sent; `sure` unless it came in doubt
-  value,     \* of a ballot: the one that brought its value first; 0: none yet
-  joined,    \* of a ballot: who told its leader that it holds the value
-  lost,      \* the members that are lost for good, by an operator's word
-  holes      \* auxiliary: crashes so far that left a hole
+  promised,  \* per member: the highest ballot promised
+  accepted,  \* per member: the ballot whose value it holds, or 0
+  told,      \* records [of, by, promised]: member `by` has reported its promise
+             \* to member `of` during that member's current doubt
+  joining,   \* per member: the ballots promised during its current doubt
+  asking,    \* the ballots whose owners are still collecting promises
+  promises,  \* the promises sent; `sure` means the sender was not in doubt
+  value,     \* per ballot: its value, or 0 if it has none yet. A value is named
+             \* after the ballot that first proposed it.
+  joined,    \* per ballot: the members that have acknowledged its value
+  lost,      \* the members that an operator has declared permanently lost
+  holes      \* history variable: the number of crashes that left a hole
 
 own == <<doubt, promised, accepted, told, joining>>
 ballots == <<asking, promises, value, joined>>
 vars == <<own, ballots, lost, holes>>
 
+\* The remaining members.
 Left == Replicas \ lost
 
 TypeOK ==
@@ -92,13 +100,14 @@ Init ==
   /\ holes = 0
 
 -----------------------------------------------------------------------------
-(* A member in doubt knows that this one began the ballot after its doubt. *)
+\* Member r, which is in doubt, knows that member `by` had not yet promised
+\* ballot b when r's doubt began.
 IsNew(r, b, by) ==
   \E t \in told : t.of = r /\ t.by = by /\ t.promised < b
 
 (***************************************************************************)
-(* A member promises a ballot.  One in doubt promises only what is new to  *)
-(* it, and says that it is in doubt.                                       *)
+(* Member r records and sends a promise for ballot b. The promise says     *)
+(* whether r is in doubt.                                                  *)
 (***************************************************************************)
 Vow(r, b) ==
   /\ r \in Left /\ promised[r] < b
@@ -111,8 +120,9 @@ Vow(r, b) ==
   /\ UNCHANGED <<doubt, accepted, told, value, joined, lost, holes>>
 
 (***************************************************************************)
-(* A member stands for election.  One in doubt does not know which ballots *)
-(* it had: it takes one that is greater than all that the others promised. *)
+(* Member r campaigns for ballot b. A member in doubt does not know which  *)
+(* ballots it has used, so b must exceed the reported promises of all      *)
+(* others.                                                                 *)
 (***************************************************************************)
 Stand(r, b) ==
   /\ r = Owner(b) /\ b \notin asking
@@ -120,6 +130,8 @@ Stand(r, b) ==
   /\ Vow(r, b)
   /\ asking' = asking \cup {b}
 
+\* Member r promises another member's ballot. If r is in doubt, the ballot must
+\* have begun after its doubt did.
 Answer(r, b) ==
   /\ r # Owner(b)
   /\ \E p \in promises : p.ballot = b /\ p.from = Owner(b)
@@ -127,18 +139,20 @@ Answer(r, b) ==
   /\ Vow(r, b)
   /\ UNCHANGED asking
 
-(* Of a ballot: every member has promised it. *)
+\* Every remaining member has promised ballot b.
 IsPromisedByAll(b) ==
   \A r \in Left : \E p \in promises : p.ballot = b /\ p.from = r
 
-(* The value of the greatest ballot that any of these had accepted. *)
+\* The value of the highest ballot accepted in the promises `some`, or b's own
+\* new value if there is none.
 Best(some, b) ==
   LET best == CHOOSE p \in some : \A q \in some : p.accepted >= q.accepted
   IN IF best.accepted = 0 THEN b ELSE value[best.accepted]
 
 (***************************************************************************)
-(* A candidate that has heard these members leads: a majority that is not  *)
-(* in doubt, itself included; or else all members.                         *)
+(* The owner of b becomes leader with promises from the members `some`.    *)
+(* These must be either all remaining members, or a majority that includes *)
+(* the owner and has no member in doubt.                                   *)
 (***************************************************************************)
 Lead(b, some) ==
   LET heard == {p \in promises : p.ballot = b /\ p.from \in some}
@@ -153,8 +167,9 @@ Lead(b, some) ==
      /\ UNCHANGED <<own, promises, joined, lost, holes>>
 
 (***************************************************************************)
-(* A member takes over the value of the ballot that it promised.  One in   *)
-(* doubt is asked to once all have promised; then its doubt is over.       *)
+(* Member r adopts the value of the ballot that it promised. A member in   *)
+(* doubt may do so only once all members have promised, and this ends its  *)
+(* doubt.                                                                  *)
 (***************************************************************************)
 Join(r, b) ==
   /\ value[b] # 0
@@ -167,7 +182,8 @@ Join(r, b) ==
   /\ joining' = [joining EXCEPT ![r] = {}]
   /\ UNCHANGED <<promised, asking, promises, value, lost, holes>>
 
-(* A member tells one in doubt what it has promised by now: once is enough. *)
+\* Member q reports its current promise to member r, which is in doubt. One
+\* report from each member is enough.
 Tell(q, r) ==
   /\ r \in doubt /\ q # r /\ {q, r} \subseteq Left
   /\ \A t \in told : t.of # r \/ t.by # q
@@ -176,8 +192,9 @@ Tell(q, r) ==
 
 -----------------------------------------------------------------------------
 (***************************************************************************)
-(* Power fails during a sync, and the log has a hole.  What is missing was *)
-(* never durable, and nobody was told of it; but a disk may lose more.     *)
+(* Power fails during an fsync and leaves a hole in r's log. Normally the  *)
+(* missing data was never durable or acknowledged, but a Frail disk may    *)
+(* also lose promises and accepted values.                                 *)
 (***************************************************************************)
 Tear(r) ==
   /\ r \in Torn \ lost
@@ -197,7 +214,7 @@ Tear(r) ==
 
 MayGiveUp(some) == IsQuorum(Replicas \ some, Replicas)
 
-(* An operator gives a member up, as long as most are left. *)
+\* An operator declares member r lost, provided that a majority remains.
 GiveUp(r) ==
   /\ r \in Mortal \ lost
   /\ MayGiveUp(lost \cup {r})
@@ -218,15 +235,15 @@ Next ==
 Spec == Init /\ [][Next]_vars
 
 -----------------------------------------------------------------------------
-(* What a majority holds is acknowledged. *)
+\* A value is chosen, and may be acknowledged, once a majority has accepted it.
 Chosen(b) == value[b] # 0 /\ IsQuorum(joined[b], Replicas)
 
-(* What is acknowledged is what every later ballot brings. *)
+\* Every later ballot preserves a chosen value.
 KeptInv ==
   \A b, c \in Ballots :
     Chosen(b) /\ c > b /\ value[c] # 0 => value[c] = value[b]
 
-(* A ballot has one value: what is under way of it is never contradicted. *)
+\* A ballot's value never changes, so messages in transit never conflict.
 OneValueProp ==
   [][\A b \in Ballots : value[b] # 0 => value'[b] = value[b]]_vars
 =============================================================================

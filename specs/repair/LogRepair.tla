@@ -1,35 +1,37 @@
 ------------------------------ MODULE LogRepair ------------------------------
 (***************************************************************************)
-(* Repairs the logs of a group that are damaged in different records, so   *)
-(* that no member is whole and none can be rebuilt from another.           *)
+(* Repairs a replication group whose logs are damaged in different         *)
+(* records, so that no member is intact and none can be rebuilt from       *)
+(* another.                                                                *)
 (*                                                                         *)
-(* A damaged record still has its checksum.  The member asks the others    *)
-(* for bytes with that checksum, writes them back, and restarts.  It then  *)
-(* has exactly the log that it wrote, so to Replication it has merely been *)
-(* down: it forgets no promise and no accepted value.  The slot alone      *)
-(* would not identify the record, because another member may hold a value  *)
-(* of another ballot there.                                                *)
+(* A damaged record still has its checksum. The member asks the others for *)
+(* bytes with that checksum, writes them back, and restarts. It then has   *)
+(* exactly the log that it wrote, so to Replication it has merely been     *)
+(* down: it forgets no promise and no accepted value. The slot alone would *)
+(* not identify the record, because another member may hold a value of     *)
+(* another ballot there.                                                   *)
 (*                                                                         *)
-(* Left out, and why that is safe:                                         *)
-(*  - Checksum collisions: a value stands for its own checksum, as in Wal. *)
-(*  - Messages: Receive takes whatever any log holds at any time, so it    *)
-(*    covers loss, delay, duplication and the archive as a source.         *)
-(*  - Ballots and votes: a quarantined member takes no step of             *)
-(*    Replication, and Retire is the last step of a change in Membership.  *)
+(* Omitted, and why that is safe:                                          *)
+(* - Checksum collisions. A value serves as its own checksum, as in Wal.   *)
+(* - Messages. Receive may read any log at any time, which covers loss,    *)
+(*   delay, duplication and the archive as a source.                       *)
+(* - Ballots and votes. A quarantined member takes no step of Replication, *)
+(*   and Retire is the last step of a change in Membership.                *)
 (***************************************************************************)
 EXTENDS Naturals, FiniteSets
 
 CONSTANTS
   Replicas,
-  Records,    \* the records of each log
-  Deposed,    \* the members whose last record is of a ballot that the others did not accept
-  DamageMax   \* how often a disk damages a record
+  Records,    \* the number of records in each log
+  Deposed,    \* the members whose last record is from a ballot that the others
+              \* did not accept
+  DamageMax   \* the maximum number of times a record is damaged
 
 VARIABLES
-  stored,   \* what each record of each log holds now
-  found,    \* in memory: the bytes that were received for a damaged record
-  mode,     \* "serving", "quarantined", or "retired" to be rebuilt under another name
-  damages   \* auxiliary: damages so far
+  stored,   \* the current contents of each record of each log
+  found,    \* in memory: the bytes received for each damaged record
+  mode,     \* "serving", "quarantined", or "retired" (to be rebuilt under a new name)
+  damages   \* history variable: the number of records damaged so far
 
 vars == <<stored, found, mode, damages>>
 
@@ -38,7 +40,7 @@ Garbage == "garbage"
 Values == {"chosen", "unchosen"}
 Slots == 1..Records
 
-(* What the member wrote and acknowledged. *)
+\* The value that member r originally wrote and acknowledged in slot s.
 Written(r, s) == IF r \in Deposed /\ s = Records THEN "unchosen" ELSE "chosen"
 
 Nothing == [s \in Slots |-> None]
@@ -58,10 +60,10 @@ Init ==
 -----------------------------------------------------------------------------
 Damaged(r) == {s \in Slots : stored[r][s] = Garbage}
 
-(* A copy of every damaged record was found. *)
+\* Member r has found a copy of each of its damaged records.
 IsComplete(r) == \A d \in Damaged(r) : found[r][d] # None
 
-(* A record is damaged at rest, and the next start finds it. *)
+\* A record is damaged at rest. The member detects this when it next starts.
 Damage(r, s) ==
   /\ damages < DamageMax
   /\ stored[r][s] \in Values
@@ -70,7 +72,8 @@ Damage(r, s) ==
   /\ mode' = [mode EXCEPT ![r] = "quarantined"]
   /\ damages' = damages + 1
 
-(* r receives what p holds in the place of a damaged record. *)
+\* Member r receives p's record for the damaged slot s, and keeps it if the
+\* checksum matches.
 Receive(r, s, p) ==
   /\ s \in Damaged(r)
   /\ found[r][s] = None
@@ -79,8 +82,8 @@ Receive(r, s, p) ==
   /\ found' = [found EXCEPT ![r][s] = stored[p][s]]
   /\ UNCHANGED <<stored, mode, damages>>
 
-(* One record is written back.  That costs a restart, so it waits until all *)
-(* were found.  A crash may come between two of them.                       *)
+\* Member r writes one record back. Patching costs a restart, so r waits until
+\* it has found all of them. It may crash between two patches.
 Patch(r, s) ==
   /\ stored[r][s] = Garbage
   /\ IsComplete(r)
@@ -94,7 +97,8 @@ Restart(r) ==
   /\ mode' = [mode EXCEPT ![r] = IF Damaged(r) = {} THEN "serving" ELSE @]
   /\ UNCHANGED <<stored, damages>>
 
-(* The healer or an operator gives the member up while its repair is under way. *)
+\* The control plane or an operator removes member r while its repair is still
+\* in progress.
 Retire(r) ==
   /\ mode[r] = "quarantined"
   /\ \A q \in Replicas : mode[q] # "retired"
@@ -116,20 +120,22 @@ Progress ==
     \/ \E s \in Slots : Patch(r, s) \/ \E p \in Replicas : Receive(r, s, p)
     \/ Restart(r) /\ Damaged(r) = {}
 
-(* Restarts that discard what was found do not recur forever. *)
+\* Assumes that restarts eventually stop interrupting a repair, because each one
+\* discards the records found so far.
 LiveSpec ==
   Spec /\ WF_vars(Progress) /\ <>[][\A r \in Replicas : Restart(r) => Damaged(r) = {}]_vars
 
 -----------------------------------------------------------------------------
-(* A member that votes has everything it acknowledged, and nothing else. *)
+\* A voting member holds exactly the records that it acknowledged.
 ExactInv ==
   \A r \in Replicas : mode[r] = "serving" => \A s \in Slots : stored[r][s] = Written(r, s)
 
-(* A late repair does not bring back any part of a member that was given up. *)
+\* A delayed repair never restores any data of a retired member.
 RetiredInv == \A r \in Replicas : mode[r] = "retired" => stored[r] = Nothing
 
 Repairable(r) == \A s \in Damaged(r) : \E p \in Replicas : stored[p][s] = Written(r, s)
 
-(* No member stays in quarantine while each of its damaged records is whole somewhere. *)
+\* No member stays in quarantine if each of its damaged records is intact on
+\* some other member.
 RepairedProp == []<>(\A r \in Replicas : mode[r] = "quarantined" => ~Repairable(r))
 =============================================================================

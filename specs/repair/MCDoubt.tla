@@ -1,4 +1,6 @@
 ------------------------------- MODULE MCDoubt -------------------------------
-(* Bounds for the models of Doubt: all of them constants of the spec. *)
+\* The root module for the finite models of Doubt, in which members that may
+\* have lost the tail of their logs take part in elections. Each cfg selects the
+\* faults.
 EXTENDS Doubt
 =============================================================================

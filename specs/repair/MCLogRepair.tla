@@ -1,4 +1,5 @@
 ----------------------------- MODULE MCLogRepair -----------------------------
-(* Bounds for the models of LogRepair: all of them constants of the spec. *)
+\* The root module for the finite models of LogRepair, in which members restore
+\* damaged log records from one another. Each cfg sets the bounds.
 EXTENDS LogRepair
 =============================================================================

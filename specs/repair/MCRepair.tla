@@ -1,4 +1,5 @@
 ------------------------------ MODULE MCRepair ------------------------------
-(* Bounds for the models of Repair: all of them constants of the spec. *)
+\* The root module for the finite models of Repair, in which damaged copies are
+\* discarded and rebuilt. Each cfg sets the bounds.
 EXTENDS Repair
 =============================================================================

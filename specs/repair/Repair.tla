@@ -1,33 +1,35 @@
 ------------------------------- MODULE Repair -------------------------------
 (***************************************************************************)
-(* Which copies of a group are given up to be built again.  A replica that *)
-(* finds its copy damaged stops: it leads and serves nothing more, and     *)
-(* keeps every byte.  Its copy is given up only while a majority of the    *)
-(* group holds others that nobody has found damaged: what all replicas     *)
-(* find at once may be a fault of the code that reads, not of the disks,   *)
-(* and then the copies are all there is.                                   *)
+(* Decides when a replica's copy of the data may be discarded and rebuilt. *)
+(* A replica that detects damage in its copy stops leading and serving,    *)
+(* but deletes nothing. Its copy is discarded only while a majority of the *)
+(* group holds copies in which no damage has been detected. If all         *)
+(* replicas report damage at once, the cause may be a bug in the code that *)
+(* reads the data rather than the disks, and those copies are all that is  *)
+(* left.                                                                   *)
 (*                                                                         *)
-(* An operator who replaces machines one after the other waits for the     *)
-(* same: every copy is there again, and none is accused.                   *)
+(* An operator who replaces machines one at a time follows a similar rule, *)
+(* and waits until every replica has a copy and none reports damage.       *)
 (*                                                                         *)
-(* Left out, and why that is safe:                                         *)
-(*  - The log, its votes and who are members: a copy that is given up is a *)
-(*    member that is lost, and is replaced like one (Membership).          *)
-(*  - What copies hold: one is right or it is not (Scrub compares them).   *)
+(* Omitted, and why that is safe:                                          *)
+(* - The log, voting and membership. A replica whose copy is discarded is  *)
+(*   replaced like any lost member (Membership).                           *)
+(* - The contents of a copy, which is either correct or damaged (Scrub     *)
+(*   compares copies).                                                     *)
 (***************************************************************************)
 EXTENDS Naturals, FiniteSets, Quorum
 
 CONSTANTS
-  Replicas,    \* the members that are to hold a copy
-  DamageMax,   \* how often a disk damages a copy
-  MistakeMax   \* how often a replica finds damage in a copy that is right
+  Replicas,    \* the members that should hold a copy
+  DamageMax,   \* the maximum number of times a disk damages a copy
+  MistakeMax   \* the maximum number of false reports of damage
 
 VARIABLES
-  holding,   \* the replicas that hold a copy; others wait to be built again
-  accused,   \* those that found their copies damaged, and have stopped
-  damaged,   \* those whose copies are not as they were written
-  damages,   \* auxiliary: damages so far
-  mistakes   \* auxiliary: mistakes so far
+  holding,   \* the replicas that hold a copy; the others await a rebuild
+  accused,   \* the replicas that have reported damage and stopped
+  damaged,   \* the replicas whose copies really are damaged
+  damages,   \* history variable: the number of copies damaged so far
+  mistakes   \* history variable: the number of false reports so far
 
 vars == <<holding, accused, damaged, damages, mistakes>>
 
@@ -44,10 +46,10 @@ Init ==
   /\ damages = 0 /\ mistakes = 0
 
 -----------------------------------------------------------------------------
-(* Copies that nobody has found damaged: they are served and copied. *)
+\* The replicas with no reported damage. They serve requests and rebuilds.
 Whole == holding \ accused
 
-(* A copy at rest is damaged. *)
+\* A copy is damaged at rest.
 Damage(r) ==
   /\ r \in holding \ damaged
   /\ damages < DamageMax
@@ -55,13 +57,13 @@ Damage(r) ==
   /\ damages' = damages + 1
   /\ UNCHANGED <<holding, accused, mistakes>>
 
-(* A replica reads its copy, finds it damaged, and stops. *)
+\* A replica reads its copy, detects the damage and stops.
 Find(r) ==
   /\ r \in Whole \cap damaged
   /\ accused' = accused \cup {r}
   /\ UNCHANGED <<holding, damaged, damages, mistakes>>
 
-(* A replica finds damage where there is none: its code is wrong. *)
+\* Because of a bug, a replica reports damage in a correct copy.
 Mistake(r) ==
   /\ r \in Whole \ damaged
   /\ mistakes < MistakeMax
@@ -70,8 +72,9 @@ Mistake(r) ==
   /\ UNCHANGED <<holding, damaged, damages>>
 
 (***************************************************************************)
-(* A copy that was found damaged is given up, by whoever sees the others:  *)
-(* not by its own replica, which knows of itself alone.                    *)
+(* A copy with reported damage is discarded. An observer of the whole      *)
+(* group decides this, because the replica itself knows only its own       *)
+(* state.                                                                  *)
 (***************************************************************************)
 GiveUp(r) ==
   /\ r \in accused
@@ -81,20 +84,22 @@ GiveUp(r) ==
   /\ damaged' = damaged \ {r}
   /\ UNCHANGED <<damages, mistakes>>
 
-(* Every item is read as it is copied: a damaged one is not. *)
+\* A missing copy is rebuilt. The source must be undamaged, because copying
+\* reads every item and so would detect any damage.
 Build(r) ==
   /\ r \notin holding
   /\ Whole \ damaged # {}
   /\ holding' = holding \cup {r}
   /\ UNCHANGED <<accused, damaged, damages, mistakes>>
 
-(* What was found is forgotten, and is found again if it is there. *)
+\* A restart clears the report. Real damage can be detected again.
 Restart(r) ==
   /\ r \in accused
   /\ accused' = accused \ {r}
   /\ UNCHANGED <<holding, damaged, damages, mistakes>>
 
-(* An operator replaces a machine: all copies are there again. *)
+\* An operator replaces a machine, but only while every replica has a copy and
+\* none reports damage.
 Wipe(r) ==
   /\ Whole = Replicas
   /\ holding' = holding \ {r}
@@ -112,7 +117,8 @@ Next ==
 
 Spec == Init /\ [][Next]_vars
 
-(* Replicas that have stopped are started again by somebody, some day. *)
+\* Stopped replicas are eventually restarted, and the control plane eventually
+\* discards and rebuilds copies when it may.
 Fairness ==
   \A r \in Replicas :
     /\ SF_vars(GiveUp(r)) /\ SF_vars(Build(r)) /\ WF_vars(Restart(r))
@@ -120,12 +126,13 @@ Fairness ==
 LiveSpec == Spec /\ Fairness
 
 -----------------------------------------------------------------------------
-(* The copies of a group are never all given up, nor most of them. *)
+\* A majority of the replicas always hold a copy.
 HeldInv == IsQuorum(holding, Replicas)
 
-(* Damage that is rarer than copies leaves one that is right. *)
+\* A correct copy remains, provided that damage occurs fewer times than there
+\* are copies.
 RightInv == holding \ damaged # {}
 
-(* Copies that are missing are built again. *)
+\* Every missing copy is eventually rebuilt.
 HealsProp == \A r \in Replicas : r \notin holding ~> r \in holding
 =============================================================================
