@@ -1,4 +1,6 @@
 ------------------------------ MODULE MCRouting ------------------------------
-(* Bounds for the models of Routing: all of them constants of the spec. *)
+\* The root module for the finite models of Routing, in which a router with a
+\* stale or empty cache sends requests while groups split. Each cfg sets the
+\* bounds.
 EXTENDS Routing
 =============================================================================

@@ -1,29 +1,31 @@
 ------------------------------ MODULE Routing ------------------------------
 (***************************************************************************)
-(* How a request finds the group that has its place while groups split.    *)
-(* The groups themselves are right: what each owns is in its own log.      *)
-(* They push every change to the instances of the metadata service         *)
-(* (MemDS), where news come late and in any order.  Routers keep what they *)
-(* have heard, and go by it; each request asks the service as well,        *)
-(* whether or not the router knew the way, so that the service has the     *)
-(* same work on the day on which all routers have forgotten everything.    *)
+(* Routes requests to the replication group that owns a key hash (called a *)
+(* "place" here) while groups split.                                       *)
 (*                                                                         *)
-(* Left out, and why that is safe:                                         *)
-(*  - Who leads a group: any member says who does.                         *)
-(*  - How a split is chosen and shown (Split): here it is one step.        *)
-(*  - Other tables: each has places of its own.                            *)
-(*  - Answers that come late: they tell what an instance that is behind    *)
-(*    tells too.                                                           *)
+(* Each group's own log is the authority on the range that it owns. Groups *)
+(* push every change to the instances of the metadata service (MemDS),     *)
+(* where updates may arrive late and in any order. A range's generation    *)
+(* increases with each split, and the higher generation wins. Routers      *)
+(* cache routes and send requests according to their cache. Every request  *)
+(* also queries the metadata service, even on a cache hit, so that the     *)
+(* service's load does not change if all routers lose their caches.        *)
+(*                                                                         *)
+(* Omitted, and why that is safe:                                          *)
+(* - Finding a group's leader. Any member can name it.                     *)
+(* - How a split is committed and made visible (Split). Here it is atomic. *)
+(* - Other tables, each of which has its own key hashes.                   *)
+(* - Delayed answers, which look like answers from a lagging instance.     *)
 (***************************************************************************)
 EXTENDS Naturals, FiniteSets
 
 CONSTANTS
-  PlacesMax,
-  GroupsMax,
-  Instances,  \* of the metadata service
+  PlacesMax,  \* the number of key hashes
+  GroupsMax,  \* the maximum number of groups
+  Instances,  \* the instances of the metadata service
   Routers,
-  Readers,    \* the routers that read a range
-  CallsMax    \* of each router
+  Readers,    \* the routers that scan the whole key range
+  CallsMax    \* the maximum number of writes per router
 
 Places == 1..PlacesMax
 End == PlacesMax + 1
@@ -31,17 +33,21 @@ Groups == 1..GroupsMax
 Generations == 1..GroupsMax
 
 VARIABLES
-  owners,    \* what each group that is there owns: none, or the places from `from` on, before `until`
-  siblings,  \* of each group, the one that begins where it ends, with what that owned at first
-  news,      \* pushed to an instance, and not there yet
-  memds,     \* what each instance knows: of each place the group, and the generation of that
-  caches,    \* what each router knows, in the same way
-  calls,     \* the write that each router is at: its place, and the group it was sent to
-  called,    \* how many there were
-  asked,     \* how often the service was asked
-  asks,      \* what it was asked for, and has not answered yet
-  acked,     \* of each place, the group that has its last acknowledged write
-  reads      \* the range read that each router is at: where it goes on, and what it has seen
+  owners,    \* per group: the range [from, until) that it owns, or Unknown if
+             \* the group does not exist yet
+  siblings,  \* per group: the group whose range follows its own, with the range
+             \* that this neighbour had when it was created
+  news,      \* the range updates in transit to the instances
+  memds,     \* per instance and key hash: the known group and generation
+  caches,    \* the same for each router's cache
+  calls,     \* per router: the key hash of its current write, and the group
+             \* that it was sent to (0 if there is no route yet)
+  called,    \* per router: the number of writes so far
+  asked,     \* per router: the number of metadata queries so far
+  asks,      \* the unanswered metadata queries
+  acked,     \* per key hash: the group that holds its last acknowledged write
+  reads      \* per router: its scan's next key hash, the group it was
+             \* redirected to (or 0), and the key hashes read so far
 
 vars == <<owners, siblings, news, memds, caches, calls, called, asked, asks, acked, reads>>
 
@@ -86,7 +92,8 @@ IsThere(g) == owners[g] # Unknown
 Has(owner, p) == owner.from <= p /\ p < owner.until
 Owns(g, p) == IsThere(g) /\ Has(owners[g], p)
 
-(* Of each place, whoever has it in the greater generation. *)
+\* Merges the range `owner` into the routing table `known`. For each key hash,
+\* the higher generation wins.
 Learn(known, owner) ==
   [p \in Places |->
      IF Has(owner, p) /\ owner.generation > known[p].generation
@@ -94,8 +101,10 @@ Learn(known, owner) ==
      ELSE known[p]]
 
 (***************************************************************************)
-(* What a group says of itself, and of the one after it.  Where it had more *)
-(* once than that one began with, whoever has it now is found from there.  *)
+(* Merges a redirect from group g, which reports its own range and its     *)
+(* neighbour's. Any other key hashes that are still routed to g under an   *)
+(* older generation are routed to the neighbour, from which further        *)
+(* redirects lead to their owner.                                          *)
 (***************************************************************************)
 LearnTold(known, g) ==
   IF siblings[g] = Unknown THEN Learn(known, owners[g])
@@ -105,7 +114,7 @@ LearnTold(known, g) ==
              THEN [told[p] EXCEPT !.group = siblings[g].group]
              ELSE told[p]]
 
-(* The range around a place that an instance knows the same of. *)
+\* The contiguous range around p for which instance m has the same route.
 Around(m, p) ==
   {q \in Places : \A x \in Places :
      (p <= x /\ x <= q) \/ (q <= x /\ x <= p) => memds[m][x] = memds[m][p]}
@@ -115,8 +124,9 @@ LearnRoute(known, places, route) ==
 
 -----------------------------------------------------------------------------
 (***************************************************************************)
-(* The upper places of a group become another group's.  Both take the next *)
-(* generation, and both are told to every instance.                        *)
+(* Group g splits, and the key hashes from `at` upwards move to the new    *)
+(* group c. Both take the next generation, and both ranges are pushed to   *)
+(* every instance.                                                         *)
 (***************************************************************************)
 Split(g, at, c) ==
   /\ IsThere(g) /\ ~IsThere(c)
@@ -131,7 +141,7 @@ Split(g, at, c) ==
   /\ acked' = [p \in Places |-> IF p >= at /\ acked[p] = g THEN c ELSE acked[p]]
   /\ UNCHANGED <<memds, caches, calls, called, asked, asks, reads>>
 
-(* An instance hears of a group, as it was in some generation. *)
+\* Instance m receives the range that group g had in generation n.
 Hear(m, g, n) ==
   /\ \E new \in news :
        /\ new.to = m /\ new.owner.group = g /\ new.owner.generation = n
@@ -139,7 +149,8 @@ Hear(m, g, n) ==
        /\ news' = news \ {new}
   /\ UNCHANGED <<owners, siblings, caches, calls, called, asked, asks, acked, reads>>
 
-(* A write of a client: it goes where the router knows to send it, and the service is asked. *)
+\* Router r starts a client write. It sends the write along its cached route, if
+\* it has one, and queries the metadata service in either case.
 Call(r, p) ==
   /\ calls[r] = Idle
   /\ called[r] < CallsMax
@@ -149,7 +160,8 @@ Call(r, p) ==
   /\ asks' = asks \cup {[router |-> r, place |-> p]}
   /\ UNCHANGED <<owners, siblings, news, memds, caches, acked, reads>>
 
-(* An instance answers by what it knows, maybe long after the write was done. *)
+\* Instance m answers a query from its current state, possibly long after the
+\* write has finished.
 Answer(m, r, p) ==
   /\ [router |-> r, place |-> p] \in asks
   /\ asks' = asks \ {[router |-> r, place |-> p]}
@@ -158,7 +170,8 @@ Answer(m, r, p) ==
               THEN [calls EXCEPT ![r].group = caches'[r][p].group] ELSE calls
   /\ UNCHANGED <<owners, siblings, news, memds, called, asked, acked, reads>>
 
-(* The service does not answer: the table's record says where its places once began. *)
+\* The metadata service does not answer, so the router falls back on the table's
+\* record, which names the table's initial group.
 LookUp(r) ==
   /\ calls[r].place # 0
   /\ calls[r].group = 0
@@ -166,7 +179,8 @@ LookUp(r) ==
   /\ calls' = [calls EXCEPT ![r].group = caches'[r][calls[r].place].group]
   /\ UNCHANGED <<owners, siblings, news, memds, called, asked, asks, acked, reads>>
 
-(* The group owns the place, and takes the write: the request names no version. *)
+\* The group owns the key hash and accepts the write. The request does not need
+\* to carry a generation.
 Serve(r) ==
   /\ calls[r].group # 0
   /\ Owns(calls[r].group, calls[r].place)
@@ -175,8 +189,9 @@ Serve(r) ==
   /\ UNCHANGED <<owners, siblings, news, memds, caches, called, asked, asks, reads>>
 
 (***************************************************************************)
-(* It does not: the answer says who begins where it ends, and the write    *)
-(* goes there.  That one may have split since, and sends it on.            *)
+(* The group does not own the key hash, and redirects the router to the    *)
+(* neighbour that follows its range. That group may have split since, in   *)
+(* which case it redirects again.                                          *)
 (***************************************************************************)
 Redirect(r) ==
   /\ calls[r].group # 0
@@ -186,9 +201,10 @@ Redirect(r) ==
   /\ UNCHANGED <<owners, siblings, news, memds, called, asked, asks, acked, reads>>
 
 (***************************************************************************)
-(* A page of a read of all places.  The group says up to where it has      *)
-(* them, and the read goes on from there.  Who knows nothing asks the      *)
-(* group of the table's record.                                            *)
+(* A scan reads one page at a time. The group reports where its range      *)
+(* ends, and the scan continues from there. PageOf is the group to ask     *)
+(* next: the target of a redirect, or else the cached route, or else the   *)
+(* initial group.                                                          *)
 (***************************************************************************)
 PageOf(r) ==
   LET known == caches[r][reads[r].from].group
@@ -228,7 +244,8 @@ Next ==
 
 Spec == Init /\ [][Next]_vars
 
-(* News arrive. The service owes no answer: it may be gone. *)
+\* Range updates eventually arrive, and routers keep working. The metadata
+\* service may be down, so it need never answer.
 Fairness ==
   /\ \A m \in Instances, g \in Groups, n \in Generations : WF_vars(Hear(m, g, n))
   /\ \A r \in Routers : WF_vars(LookUp(r)) /\ WF_vars(Serve(r)) /\ WF_vars(Redirect(r))
@@ -237,27 +254,29 @@ Fairness ==
 LiveSpec == Spec /\ Fairness
 
 -----------------------------------------------------------------------------
-(* What was acknowledged is where its place is: no other group ever took a write of it. *)
+\* Every acknowledged write is held by the current owner of its key hash.
 OwnerInv == \A p \in Places : acked[p] # 0 => Owns(acked[p], p)
 
-(* The same work, whatever the routers know. *)
+\* The metadata service gets one query per write, whatever the caches hold.
 ConstantWorkInv == asked = called
 
-(* A range read has seen all that lies behind it. *)
+\* A scan has read every key hash before its current position.
 ReadInv == \A r \in Routers : reads[r].seen = {p \in Places : p < reads[r].from}
 
-(* Nobody knows more than the groups do. *)
+\* No instance or router knows a generation newer than the owner's, and a route
+\* with the owner's generation names the owner.
 KnownInv ==
   \A known \in {memds[m] : m \in Instances} \cup {caches[r] : r \in Routers} :
     \A p \in Places : \A g \in Groups :
       Owns(g, p) => /\ known[p].generation <= owners[g].generation
                     /\ known[p].generation = owners[g].generation => known[p].group = g
 
-(* Every instance ends with what is so. *)
+\* Every instance eventually has the correct routes.
 FreshProp ==
   <>[](\A m \in Instances, p \in Places, g \in Groups : Owns(g, p) => memds[m][p].group = g)
 
-(* Every write comes to its group, though the service may never answer. *)
+\* Every write reaches its group, even if the metadata service never answers.
 ServedProp == \A r \in Routers : calls[r] # Idle ~> calls[r] = Idle
+\* Every scan finishes.
 ReadProp == \A r \in Readers : <>(reads[r].from = End)
 =============================================================================
