@@ -1,4 +1,6 @@
 ------------------------------ MODULE MCScrub ------------------------------
-(* Bounds for the models of Scrub: all of them constants of the spec. *)
+\* The root module for the finite models of Scrub, in which copies are corrupted
+\* by a bit flip or by a bug that all replicas share. Each cfg selects the
+\* faults.
 EXTENDS Scrub
 =============================================================================

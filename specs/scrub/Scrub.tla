@@ -1,39 +1,40 @@
 ------------------------------- MODULE Scrub -------------------------------
 (***************************************************************************)
-(* Comparison of the copies of a partition.  A scrubber marks a position   *)
-(* of the log; every replica stops there, for as long as it takes to read  *)
-(* a checksum off its copy; a reference replica is rebuilt from the        *)
-(* archive alone up to the same position; then the checksums are compared  *)
-(* with the reference's.  Three copies that agree may still share a bug of *)
-(* the code that applies entries, which is why the reference counts.       *)
+(* Scrubbing, which verifies the replicas' copies of a partition. A        *)
+(* scrubber marks a log position. Each replica pauses at that position for *)
+(* long enough to compute a checksum of its copy. A reference copy is      *)
+(* rebuilt up to the same position from the archive alone, and the         *)
+(* replicas' checksums are compared with its checksum. Comparing replicas  *)
+(* only with each other would miss a bug in the code that applies entries, *)
+(* because they would all share it. Source: the DynamoDB paper of USENIX   *)
+(* ATC 2022, section 5.3.                                                  *)
 (*                                                                         *)
-(* Source: the DynamoDB paper of USENIX ATC 2022, section 5.3.             *)
-(*                                                                         *)
-(* Left out, and why that is safe:                                         *)
-(*  - What copies hold: a copy is right, or differs by a flipped bit, by   *)
-(*    the bug, or by both.  A checksum is taken to tell these apart.       *)
-(*  - Damage to the archive: its segments carry checksums of their own,    *)
-(*    and a damaged one is not rebuilt from (Wal).                         *)
-(*  - Repair: a copy in alarm is replaced like a lost one (Membership).    *)
+(* Omitted, and why that is safe:                                          *)
+(* - The contents of a copy. It is correct, or differs by a flipped bit,   *)
+(*   by the bug, or by both. Checksums are assumed to distinguish these.   *)
+(* - Damage to the archive. Its segments have their own checksums, and a   *)
+(*   damaged segment is never used for a rebuild (Wal).                    *)
+(* - Repair. A replica that fails a scrub is replaced like a lost one      *)
+(*   (Membership).                                                         *)
 (***************************************************************************)
 EXTENDS Integers, FiniteSets
 
 CONSTANTS
   Replicas,      \* the members that hold a copy
-  PositionMax,   \* how long the log grows
-  FlipMax,       \* bits that flip in copies
-  BuggyPositions \* entries that the code of the replicas applies wrongly
+  PositionMax,   \* the maximum length of the log
+  FlipMax,       \* the maximum number of bit flips in copies
+  BuggyPositions \* the entries that all replicas apply incorrectly
 
 VARIABLES
-  length,    \* how long the log is: all of it is chosen
-  archived,  \* how much of it is in the archive
-  applied,   \* [Replicas -> 0..PositionMax]
-  flipped,   \* [Replicas -> BOOLEAN] a bit of the copy has flipped
-  marker,    \* the position that is compared; NoMark between scrubs
-  reports,   \* [Replicas -> report] what each said of its copy
-  reference, \* the report of the rebuilt replica
+  length,    \* the length of the log, all of which is committed
+  archived,  \* the length of the archived prefix
+  applied,   \* [Replicas -> 0..PositionMax]: the last position applied
+  flipped,   \* [Replicas -> BOOLEAN]: a bit of the copy has flipped
+  marker,    \* the position being compared, or NoMark between scrubs
+  reports,   \* [Replicas -> report]: each replica's checksum and position
+  reference, \* the report for the reference copy
   alarm,     \* the replicas whose copies are known to be wrong
-  flips      \* auxiliary: flips so far
+  flips      \* history variable: the number of bit flips so far
 
 vars == <<length, archived, applied, flipped, marker, reports, reference,
           alarm, flips>>
@@ -66,20 +67,20 @@ Init ==
   /\ flips = 0
 
 -----------------------------------------------------------------------------
-(* The bug shows in a copy that has applied an entry it is about. *)
+\* A copy at position p has applied an entry that triggers the bug.
 Buggy(p) == \E b \in BuggyPositions : b <= p
 
-(* What a checksum over the copy of r tells. *)
+\* The checksum of r's copy, abstracted to the kind of error in it.
 CopyOf(r) ==
   CASE flipped[r] /\ Buggy(applied[r]) -> "both"
     [] flipped[r] -> "flipped"
     [] Buggy(applied[r]) -> "bug"
     [] OTHER -> "right"
 
-(* A replica that has not reported yet waits at the marker. *)
+\* Replica r pauses at the marker until it has reported.
 Waits(r) == applied[r] = marker /\ reports[r] = NoReport
 
-(* The group chooses an entry. *)
+\* The group commits an entry.
 Choose ==
   /\ length < PositionMax
   /\ length' = length + 1
@@ -100,8 +101,8 @@ Apply(r) ==
                  flips>>
 
 (***************************************************************************)
-(* The scrubber marks a position that no replica has passed: in the        *)
-(* database it is an entry of the log, and this is where it was chosen.    *)
+(* The scrubber marks a position that no replica has passed. In the        *)
+(* database, the marker is itself a log entry, and this is its position.   *)
 (***************************************************************************)
 Mark ==
   /\ marker = NoMark
@@ -109,7 +110,7 @@ Mark ==
   /\ UNCHANGED <<length, archived, applied, flipped, reports, reference,
                  alarm, flips>>
 
-(* A replica at the marker reads its copy. *)
+\* A replica at the marker reports the checksum of its copy.
 Report(r) ==
   /\ marker # NoMark
   /\ reports[r] = NoReport
@@ -119,8 +120,8 @@ Report(r) ==
                  flips>>
 
 (***************************************************************************)
-(* A replica is rebuilt from the archive, up to the marker, by code of its *)
-(* own: what it holds is right by definition.                              *)
+(* The reference copy is rebuilt from the archive up to the marker. This   *)
+(* uses separate code, and its result is correct by definition.            *)
 (***************************************************************************)
 Rebuild ==
   /\ marker # NoMark
@@ -130,7 +131,8 @@ Rebuild ==
   /\ UNCHANGED <<length, archived, applied, flipped, marker, reports, alarm,
                  flips>>
 
-(* All have reported: who differs from the reference is in alarm. *)
+\* Once all reports are in, every replica that differs from the reference is
+\* flagged.
 Compare ==
   /\ reference # NoReport
   /\ \A r \in Replicas : reports[r] # NoReport
@@ -140,7 +142,7 @@ Compare ==
   /\ reference' = NoReport
   /\ UNCHANGED <<length, archived, applied, flipped, flips>>
 
-(* Damage: a bit of a copy at rest. *)
+\* A bit flips in a copy at rest.
 FlipCopy(r) ==
   /\ flips < FlipMax
   /\ ~flipped[r]
@@ -160,7 +162,7 @@ Next ==
 
 Spec == Init /\ [][Next]_vars
 
-(* Scrubs go on for ever, and replicas apply what is chosen. *)
+\* Scrubs repeat forever, and committed entries are archived and applied.
 Fairness ==
   /\ WF_vars(Archive) /\ WF_vars(Mark) /\ WF_vars(Rebuild) /\ WF_vars(Compare)
   /\ \A r \in Replicas : WF_vars(Apply(r)) /\ WF_vars(Report(r))
@@ -170,14 +172,14 @@ LiveSpec == Spec /\ Fairness
 -----------------------------------------------------------------------------
 Wrong(r) == flipped[r] \/ Buggy(applied[r])
 
-(* Nobody is accused without a cause. *)
+\* Only replicas with wrong copies are flagged.
 NoFalseAlarmInv == \A r \in alarm : Wrong(r)
 
-(* What is compared was read at one position of the log. *)
+\* All compared checksums were taken at the same log position.
 OnePositionInv ==
   /\ \A r \in Replicas : reports[r] # NoReport => reports[r].at = marker
   /\ reference # NoReport => reference.at = marker
 
-(* A copy that is wrong is found, also where all of them are wrong alike. *)
+\* Every wrong copy is eventually flagged, even if all copies share the error.
 DetectedProp == \A r \in Replicas : Wrong(r) ~> r \in alarm
 =============================================================================
