@@ -1,29 +1,35 @@
 -------------------------------- MODULE Birth --------------------------------
 (***************************************************************************)
-(* How the child of a split begins with a leader, so that nobody waits for *)
-(* an election.  All members know who that is, and under which ballot: as  *)
-(* if they had promised it.  A member that crashes may have lost that the  *)
-(* child began there; then it applies the split once more.  So who leads   *)
-(* says nothing before its own beginning is durable, and whoever finds it  *)
-(* on the disk does not lead under that ballot any more.                   *)
+(* Starts the child group of a split with a leader already in place, so    *)
+(* that clients need not wait for an election. All members know this       *)
+(* leader and its ballot, and act as if they had promised that ballot.     *)
 (*                                                                         *)
-(* Left out, and why that is safe:                                         *)
-(*  - Later slots and ballots: they are those of any group (Replication).  *)
-(*  - What the child holds (Split).                                        *)
+(* A member that crashes may lose its record that the child has started,   *)
+(* and then applies the split again. To avoid leading twice under one      *)
+(* ballot, the leader sends nothing until its record is durable, and a     *)
+(* process that finds that record on disk never leads under the initial    *)
+(* ballot.                                                                 *)
+(*                                                                         *)
+(* Omitted, and why that is safe:                                          *)
+(* - Later slots and ballots, which work as in any group (Replication).    *)
+(* - The child's contents (Split).                                         *)
 (***************************************************************************)
 EXTENDS Naturals, FiniteSets
 
 CONSTANTS
   Members,
-  Leader,     \* the one that all begin with
-  Values,     \* what may come to stand in the first slot
+  Leader,     \* the child's initial leader
+  Values,     \* the values that may be proposed for the first slot
   CrashMax
 
 VARIABLES
-  begun,     \* of each member whether the child is there: no, written, durable
-  leads,     \* the first leader does, in the process that began the child
-  proposed,  \* auxiliary: what was sent under its ballot for the first slot
-  crashes    \* auxiliary: crashes so far
+  begun,     \* per member, its record that the child has started: "no",
+             \* "written" (not yet synced) or "durable"
+  leads,     \* whether Leader uses the initial ballot: "no" (not started),
+             \* "may" (awaiting the fsync), "does", or "never" (not any more)
+  proposed,  \* history variable: the values proposed for the first slot under
+             \* the initial ballot
+  crashes    \* history variable: the number of crashes so far
 
 vars == <<begun, leads, proposed, crashes>>
 
@@ -33,7 +39,7 @@ BirthTypeOK ==
   /\ proposed \subseteq Values
   /\ crashes \in 0 .. CrashMax
 
-(* Who leads says nothing before it is durable that the child is there. *)
+\* Only the leader must wait until its record of the child is durable.
 WaitsForDisk(r) == r = Leader
 
 Init ==
@@ -43,7 +49,8 @@ Init ==
   /\ crashes = 0
 
 -----------------------------------------------------------------------------
-(* A member applies the split; that the child is there is on its way to the disk. *)
+\* A member applies the split and writes, without syncing, that the child has
+\* started.
 Begin(r) ==
   /\ begun[r] = "no"
   /\ begun' = [begun EXCEPT ![r] = "written"]
@@ -61,14 +68,15 @@ Lead ==
   /\ leads' = "does"
   /\ UNCHANGED <<begun, proposed, crashes>>
 
-(* The first write: it is sent before it is durable here. *)
+\* The leader proposes a value for the first slot. It sends the value before
+\* storing it durably itself.
 Propose(v) ==
   /\ leads = "does"
   /\ proposed' = proposed \cup {v}
   /\ leads' = "never"
   /\ UNCHANGED <<begun, crashes>>
 
-(* The process ends, and another one begins with what is on the disk. *)
+\* Member r crashes and restarts from the contents of its disk.
 Crash(r) ==
   /\ crashes < CrashMax
   /\ crashes' = crashes + 1
@@ -84,6 +92,6 @@ Next ==
 Spec == Init /\ [][Next]_vars
 
 -----------------------------------------------------------------------------
-(* Under one ballot a slot has one value. *)
+\* At most one value is proposed for the first slot under the initial ballot.
 OneValueInv == Cardinality(proposed) <= 1
 =============================================================================

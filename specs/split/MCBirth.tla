@@ -1,4 +1,5 @@
 ------------------------------- MODULE MCBirth -------------------------------
-(* Bounds for the models of Birth: all of them constants of the spec. *)
+\* The root module for the finite model of Birth, in which the initial leader of
+\* a new child group may crash. The cfg sets the bounds.
 EXTENDS Birth
 =============================================================================

@@ -1,58 +1,63 @@
 -------------------------------- MODULE Split --------------------------------
 (***************************************************************************)
-(* How a replication group splits while it is written and read.  What it   *)
-(* owns is an item of its own log, and a split is a write of that item: it *)
-(* names a child, to which the upper places go.  Who applies it forks the  *)
-(* child on the same disk.  Once most of its members have, the child       *)
-(* elects a leader, and goes on from there.                                *)
+(* Splits a replication group while it serves reads and writes. A group    *)
+(* owns a range of key hashes, called "places" here. The range is stored   *)
+(* as an item in the group's own log, and a split is a write to that item, *)
+(* which gives the upper part of the range to a new child group. Each      *)
+(* member that applies the split forks a replica of the child on the same  *)
+(* disk. Once a majority has done so, the child elects a leader and        *)
+(* continues from the parent's state at the split.                         *)
 (*                                                                         *)
-(* Left out, and why that is safe:                                         *)
-(*  - The messages of both groups: a majority takes a step here at once,   *)
-(*    and a new leader may find or miss whatever was not committed         *)
-(*    (Replication, Membership).                                           *)
-(*  - Elections of the child after its first one: it is a group like any   *)
-(*    other then.                                                          *)
-(*  - Who gives the child its number, and what becomes of a child whose    *)
-(*    table is deleted (ChildPlacement).                                   *)
+(* Omitted, and why that is safe:                                          *)
+(* - The messages of both groups. Here a majority acts in one step, and a  *)
+(*   new leader may keep or lose any uncommitted suffix (Replication,      *)
+(*   Membership).                                                          *)
+(* - The child's later elections, by which time it is an ordinary group.   *)
+(* - How the child gets its number, and what happens to it if the table is *)
+(*   deleted (ChildPlacement).                                             *)
 (***************************************************************************)
 EXTENDS Naturals, Sequences, FiniteSets, Quorum
 
 CONSTANTS
-  Replicas,   \* the disks that ever hold the parent
-  First,      \* its members at first
-  Leaders,    \* who leads it, one after the other
-  LastPlace,  \* places are 1 .. LastPlace
-  Writes,     \* by their tokens; each may be sent again at any time
-  PlaceOf,    \* [Writes -> places]: of the item that it writes
-  Children,   \* by their numbers, which no other group ever has
-  SplitAt,    \* [Children -> places]: where each is to begin
-  AskedFor,   \* [Children -> Nat]: the generation that the split is made for
-  Swaps,      \* changes of members that may be tried: who goes, who comes
-  Telling,    \* the members that tell others what the group owns
-  LengthMax   \* of logs
+  Replicas,   \* every disk that ever holds a replica of the parent
+  First,      \* the parent's initial members
+  Leaders,    \* the sequence of the parent's leaders
+  LastPlace,  \* the key hashes are 1 .. LastPlace
+  Writes,     \* the writes, identified by their idempotency tokens; each may be
+              \* retried at any time
+  PlaceOf,    \* [Writes -> places]: the key hash of the item written
+  Children,   \* the group numbers of possible children; these are never reused
+  SplitAt,    \* [Children -> places]: the first key hash of the child's range
+  AskedFor,   \* [Children -> Nat]: the generation (version of the parent's
+              \* range) for which the split is requested
+  Swaps,      \* the replicas that may leave or join the parent
+  Telling,    \* the members that report the group's range to clients
+  LengthMax   \* the maximum length of the log
 
 Places == 1 .. LastPlace
 Slots == 0 .. LengthMax
 Parent == "parent"
 
 VARIABLES
-  log,       \* of the parent, as its newest leader has it
-  commit,    \* how many of its entries may be shown
-  term,      \* which of the leaders is the newest
-  leased,    \* the one before it may still answer reads
-  limit,     \* what that one knows to be committed
-  members,   \* of the parent
-  applied,   \* [Replicas -> Nat]: how much of the log each has applied
-  forked,    \* [Children -> SUBSET Replicas]: where each child is
-  child,     \* [Children -> what it has once it serves]
-  known,     \* what a client believes: the owner of each place
-  shown      \* auxiliary: of each item, the writes that somebody has seen
+  log,       \* the parent's log, as held by its newest leader
+  commit,    \* the number of entries that are committed and may be exposed
+  term,      \* the index of the newest leader in Leaders
+  leased,    \* the previous leader still has its lease, and may serve reads
+  limit,     \* the commit index of that previous leader
+  members,   \* the parent's current members
+  applied,   \* [Replicas -> Nat]: the number of entries each has applied
+  forked,    \* [Children -> SUBSET Replicas]: the disks that hold each child
+  child,     \* each child's state: whether it serves, its last slot, its
+             \* idempotency tokens and its items
+  known,     \* a client's routing table: the owner of each key hash
+  shown      \* history variable, per item: the writes that clients have seen
 
 parentVars == <<log, commit, term, leased, limit, members, applied>>
 vars == <<parentVars, forked, child, known, shown>>
 
 -----------------------------------------------------------------------------
-(* Ranges: what a group says of itself. *)
+\* A range record states which key hashes a group owns. Whole is the initial
+\* one.
 
 Whole == [group |-> Parent, from |-> 1, until |-> LastPlace + 1, generation |-> 1,
           child |-> <<>>]
@@ -60,9 +65,10 @@ Whole == [group |-> Parent, from |-> 1, until |-> LastPlace + 1, generation |-> 
 Owns(range, place) == range.from <= place /\ place < range.until
 
 (***************************************************************************)
-(* What the parent and the child say of themselves from then on.  The      *)
-(* child of a range is the group that begins where it ends: so whoever     *)
-(* looks for a place is sent from one to the next, until one owns it.      *)
+(* The ranges of the parent and of child c after a split. A range's        *)
+(* `child` field names the group that begins where the range ends, so a    *)
+(* request can be redirected from group to group until it reaches the      *)
+(* owner.                                                                  *)
 (***************************************************************************)
 Halves(range, c, some) ==
   LET at == SplitAt[c]
@@ -81,19 +87,21 @@ RangeAt(n) ==
 
 ChildAt(n) == log[n].range.child[1]
 
-(* The slot of the split that made a child, of those that may be shown; 0: none did. *)
+\* The committed slot of the split that created child c, or 0 if there is none.
 SplitSlot(c) ==
   LET slots == {i \in 1 .. commit : IsSplit(log[i]) /\ ChildAt(i).group = c}
   IN IF slots = {} THEN 0 ELSE CHOOSE i \in slots : \A j \in slots : j <= i
 
+\* The range with which child c was created.
 Born(c) == Halves(RangeAt(SplitSlot(c) - 1), c, {}).child
 
-(* All that groups say of themselves, as far as it may be shown. *)
+\* The ranges of all groups, according to the committed log.
 Ranges == {RangeAt(commit)} \cup {Born(c) : c \in {d \in Children : SplitSlot(d) > 0}}
 
 OwnerOf(owners, place) == owners[place]
 
-(* Of each place the owner with the greater generation stays. *)
+\* Merges a reported range into the routing table `owners`. For each key hash,
+\* the higher generation wins.
 Learn(owners, range) ==
   LET told == {range} \cup {range.child[i] : i \in DOMAIN range.child}
       Newer(p) == {o \in told : Owns(o, p) /\ o.generation > OwnerOf(owners, p).generation}
@@ -102,7 +110,7 @@ Learn(owners, range) ==
         ELSE LET o == CHOOSE o \in Newer(p) : \A q \in Newer(p) : q.generation <= o.generation
              IN [group |-> o.group, generation |-> o.generation]]
 
-(* The writes of an item in the first n slots, each with its position. *)
+\* The writes to item p in the first n slots, each with its slot.
 Item(p, n) ==
   LET slots == {i \in 1 .. n : log[i].type = "put" /\ PlaceOf[log[i].write] = p}
       At[i \in 0 .. n] ==
@@ -128,8 +136,9 @@ Init ==
 
 -----------------------------------------------------------------------------
 (***************************************************************************)
-(* The parent's leader takes a write.  It looks at the whole log, also at  *)
-(* what is not committed: a split that is under way comes before the write.*)
+(* The parent's leader appends a write. It checks for duplicates and       *)
+(* ownership against its whole log, including uncommitted entries, because *)
+(* a pending split precedes the write.                                     *)
 (***************************************************************************)
 Put(w) ==
   /\ w \notin Tokens(Len(log))
@@ -138,8 +147,9 @@ Put(w) ==
   /\ UNCHANGED <<commit, term, leased, limit, members, applied, forked, child, known, shown>>
 
 (***************************************************************************)
-(* So does a split, which is made for one generation: a request that comes *)
-(* late or twice changes nothing.  The child stands where the parent does. *)
+(* The leader appends a split, also checked against its whole log. The     *)
+(* request names one generation, so a delayed or duplicate request has no  *)
+(* effect. The child gets the parent's current members.                    *)
 (***************************************************************************)
 Split(c) ==
   /\ RangeAt(Len(log)).generation = AskedFor[c]
@@ -149,8 +159,9 @@ Split(c) ==
   /\ UNCHANGED <<commit, term, leased, limit, members, applied, forked, child, known, shown>>
 
 (***************************************************************************)
-(* The next entry is chosen and shown, and whoever wrote it is told.  What *)
-(* a new leader has inherited it shows only once older leases are over.    *)
+(* The next entry is committed and, if it is a write, acknowledged. A new  *)
+(* leader commits inherited entries only after the previous lease has      *)
+(* expired.                                                                *)
 (***************************************************************************)
 Commit ==
   /\ commit < Len(log)
@@ -162,10 +173,10 @@ Commit ==
 
 IsDeposed(r) == leased /\ r = Leaders[term - 1]
 
-(* Who was deposed hears nothing new. *)
+\* The commit index that r knows. A deposed leader learns nothing new.
 KnownTo(r) == IF IsDeposed(r) THEN limit ELSE commit
 
-(* A member applies the next entry, and forks the child if it is a split. *)
+\* A member applies the next entry. If that is a split, it forks the child.
 Apply(r) ==
   /\ r \in members
   /\ applied[r] < KnownTo(r)
@@ -175,7 +186,7 @@ Apply(r) ==
        THEN [forked EXCEPT ![ChildAt(n).group] = @ \cup {r}] ELSE forked
   /\ UNCHANGED <<log, commit, term, leased, limit, members, child, known, shown>>
 
-(* The next leader finds n entries: all that were committed, and maybe more. *)
+\* The next leader takes over with n entries, which include all committed ones.
 Elect(n) ==
   /\ term < Len(Leaders)
   /\ ~leased
@@ -193,8 +204,9 @@ EndLease ==
   /\ UNCHANGED <<log, commit, term, members, applied, forked, child, known, shown>>
 
 (***************************************************************************)
-(* Who leads answers a read once it has applied all that it knows to be    *)
-(* committed, also what is not about this item.                            *)
+(* A leader serves a read once it has applied every entry that it knows to *)
+(* be committed, including entries that do not write this item, such as a  *)
+(* split.                                                                  *)
 (***************************************************************************)
 Read(r, p) ==
   /\ IsDeposed(r) \/ (r = Leaders[term] /\ ~leased)
@@ -204,10 +216,11 @@ Read(r, p) ==
   /\ UNCHANGED <<parentVars, forked, child, known>>
 
 (***************************************************************************)
-(* One member takes the place of another.  That is the last entry of an    *)
-(* epoch, so nothing is under way.  The new one copies what the parent has *)
-(* now: it never applies an earlier split.  So most members of a child     *)
-(* have to have forked it before.                                          *)
+(* Swap replaces one member with another. The change is the last entry of  *)
+(* an epoch, so no entries are pending. The new member copies the parent's *)
+(* current state and never applies earlier splits. A majority of each      *)
+(* child's members must therefore have forked it already, which HasForked  *)
+(* checks.                                                                 *)
 (***************************************************************************)
 HasForked(c) == SplitSlot(c) > 0 => IsQuorum(forked[c], ChildAt(SplitSlot(c)).members)
 
@@ -222,9 +235,9 @@ Swap(old, new) ==
 
 -----------------------------------------------------------------------------
 (***************************************************************************)
-(* Most members of the child have forked it, and elect a leader.  It has   *)
-(* the items of its places and the tokens of the parent, and its log goes  *)
-(* on with the slots of the parent's.                                      *)
+(* A majority of the child's members have forked it, and it elects a       *)
+(* leader. It starts with the items in its range and the parent's          *)
+(* idempotency tokens, and its slot numbers continue from the parent's.    *)
 (***************************************************************************)
 Serve(c) ==
   /\ ~child[c].serves
@@ -237,7 +250,7 @@ Serve(c) ==
         items |-> [p \in Places |-> IF Owns(Born(c), p) THEN Item(p, SplitSlot(c)) ELSE <<>>]]]
   /\ UNCHANGED <<parentVars, forked, known, shown>>
 
-(* The child takes a write, unless the parent had taken it. *)
+\* The child applies a write, unless it or the parent has already applied it.
 PutThere(c, w) ==
   /\ child[c].serves
   /\ w \notin child[c].tokens
@@ -249,13 +262,15 @@ PutThere(c, w) ==
   /\ shown' = [shown EXCEPT ![PlaceOf[w]] = child'[c].items[PlaceOf[w]]]
   /\ UNCHANGED <<parentVars, forked, known>>
 
+\* The child serves a read.
 ReadThere(c, p) ==
   /\ child[c].serves
   /\ Owns(Born(c), p)
   /\ shown' = [shown EXCEPT ![p] = child[c].items[p]]
   /\ UNCHANGED <<parentVars, forked, child, known>>
 
-(* A member tells what it has applied, which may be less than others have told. *)
+\* Member r reports the range that it has applied, which may be older than what
+\* other members have reported.
 Tell(r) ==
   /\ r \in Telling
   /\ known' = Learn(known, RangeAt(applied[r]))
@@ -296,36 +311,37 @@ TypeOK ==
 
 IsPrefix(s, t) == Len(s) <= Len(t) /\ SubSeq(t, 1, Len(s)) = s
 
-(* No write is lost once anybody has seen it, and no read is stale. *)
+\* No write is lost once a client has seen it, and no read is stale.
 ShownProp == [][\A p \in Places : IsPrefix(shown[p], shown'[p])]_shown
 
-(* A write that is sent again is not done again. *)
+\* A retried write is not applied twice.
 OnceInv ==
   \A p \in Places : \A i, j \in DOMAIN shown[p] :
     i # j => shown[p][i].write # shown[p][j].write
 
-(* An item that was written has another position: so two reads tell whether it was. *)
+\* Each write to an item has a higher slot than the previous one, so comparing
+\* two reads reveals whether the item was written in between.
 PositionInv ==
   \A p \in Places : \A i, j \in DOMAIN shown[p] : i < j => shown[p][i].at < shown[p][j].at
 
-(* No place is lost, and none has two owners. *)
+\* Every key hash has exactly one owner.
 OneOwnerInv ==
   \A p \in Places : Cardinality({range \in Ranges : Owns(range, p)}) = 1
 
-(* Most members of a child have forked it, or will. *)
+\* A majority of each child's members have forked it or still can.
 ForkInv ==
   \A c \in Children : SplitSlot(c) > 0 =>
     LET mine == ChildAt(SplitSlot(c)).members
         Will(r) == r \in members /\ applied[r] < SplitSlot(c)
     IN IsQuorum({r \in mine : r \in forked[c] \/ Will(r)}, mine)
 
-(* What a client believes was so: two who believe the same generation agree. *)
+\* If a client's route has the owner's current generation, it names the owner.
 KnownInv ==
   \A p \in Places : \A range \in Ranges :
     Owns(range, p) /\ known[p].generation = range.generation => known[p].group = range.group
 
 KnownProp == [][\A p \in Places : known'[p].generation >= known[p].generation]_known
 
-(* The upper places are served again. *)
+\* After a split commits, the child eventually serves its range.
 ServedProp == \A c \in Children : SplitSlot(c) > 0 ~> child[c].serves
 =============================================================================
