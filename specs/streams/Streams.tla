@@ -1,15 +1,18 @@
 ------------------------------ MODULE Streams ------------------------------
 (***************************************************************************)
-(* The stream of a table whose groups split.  A record is written by the   *)
-(* entry of the log that changes its item, and stays in that group.  A     *)
-(* shard is a stretch of one group's log between two splits: a split ends  *)
-(* one shard and begins two.  Nobody writes shards down: they follow from  *)
-(* where each group begins, among the places and among the slots.          *)
+(* The change stream of a table whose replication groups split. Each group *)
+(* owns a range of key hashes, called "places" here.                       *)
 (*                                                                         *)
-(* Left out, and why that is safe:                                         *)
-(*  - Replicas, and how a split is chosen (Replication, Split).            *)
-(*  - Other first groups of the table: they have other items.              *)
-(*  - Trimming: a reader that it overtakes is told so.                     *)
+(* A stream record is written by the same log entry that changes its item, *)
+(* and stays in that group. A shard is the stretch of one group's log      *)
+(* between two splits, so a split ends one shard and begins two. Shards    *)
+(* are not stored. They are derived from each group's first key hash and   *)
+(* first slot.                                                             *)
+(*                                                                         *)
+(* Omitted, and why that is safe:                                          *)
+(* - Replicas, and how a split is committed (Replication, Split).          *)
+(* - The table's other initial groups, which hold different items.         *)
+(* - Trimming of old records. A reader that falls behind it gets an error. *)
 (***************************************************************************)
 EXTENDS Naturals, Sequences, FiniteSets
 
@@ -19,11 +22,13 @@ Places == 1..PlacesMax
 Slots == 0..(WritesMax + PlacesMax)
 
 VARIABLES
-  groups,   \* by the place at which each begins: its first slot, and its last
-  records,  \* of all groups: where each stands, its place, the how-manieth write
-  cursors,  \* of the reader: how far it is in each shard that it has begun
-  closed,   \* the shards that it has read to their ends
-  seen      \* of each place, what it has read
+  groups,   \* each group's first key hash (`from`), the slot of the split that
+            \* created it (`base`), and its latest slot
+  records,  \* all stream records, each with its group, slot and key hash, and
+            \* its sequence number among that item's writes (`nth`)
+  cursors,  \* the reader's position in each shard that it has started
+  closed,   \* the shards that the reader has finished
+  seen      \* per key hash: the sequence numbers that the reader has seen
 
 vars == <<groups, records, cursors, closed, seen>>
 
@@ -38,20 +43,24 @@ Init ==
 Nearest(S) == CHOOSE g \in S : \A h \in S : h.from <= g.from
 OwnerOf(p) == Nearest({g \in groups : g.from <= p})
 
-(* Whatever stands between a group and its parent was split off later. *)
+\* The parent of c is the nearest older group below it. Any group that lies
+\* between the two was split off later.
 ParentOf(c) == Nearest({g \in groups : g.from < c.from /\ g.base < c.base})
+\* The slots at which group g has split.
 Cuts(g) == {c.base : c \in {c \in groups : c.base > 0 /\ ParentOf(c) = g}}
 
-(* A shard is known by its group, and the slot after which it begins. *)
+\* A shard is identified by its group and the slot after which it begins.
 Shards == UNION {{<<g.from, after>> : after \in {g.base} \cup Cuts(g)} : g \in groups}
 Ends(s) == {cut \in Cuts(OwnerOf(s[1])) : cut > s[2]}
 
-(* It ends where the other begins, in the same group or in its parent. *)
+\* Shard s is the parent of shard `child`: s ends where `child` begins, in the
+\* same group or in that group's parent.
 IsParent(s, child) ==
   LET g == OwnerOf(child[1])
   IN /\ child[2] \in Ends(s) /\ \A end \in Ends(s) : child[2] <= end
      /\ s[1] = (IF child[2] = g.base THEN ParentOf(g) ELSE g).from
 
+\* Shard s may be read, because the reader has finished its parent.
 IsDue(s) == \A parent \in Shards : IsParent(parent, s) => parent \in closed
 
 Unread(s) ==
@@ -72,7 +81,8 @@ Write(p) ==
              {[group |-> g.from, slot |-> g.slot + 1, place |-> p, nth |-> Written(p) + 1]}
   /\ UNCHANGED <<cursors, closed, seen>>
 
-(* It takes a slot, and the child's log goes on from there. *)
+\* The owner of p splits at p. The split occupies one slot, and the child's log
+\* continues from that slot.
 Split(p) ==
   /\ LET g == OwnerOf(p)
      IN /\ g.from # p
@@ -80,7 +90,8 @@ Split(p) ==
              {[from |-> p, base |-> g.slot + 1, slot |-> g.slot + 1]}
   /\ UNCHANGED <<records, cursors, closed, seen>>
 
-(* The next record of a shard whose parent is read; or its end, if it has one. *)
+\* The reader reads the next record of a shard whose parent it has finished. If
+\* no record is left and a split has ended the shard, it finishes the shard.
 Read(from, after) ==
   LET s == <<from, after>> IN
   /\ s \in Shards \ closed /\ IsDue(s)
@@ -100,10 +111,10 @@ Next ==
 Spec == Init /\ [][Next]_vars
 
 -----------------------------------------------------------------------------
-(* Of each item: in order, without a gap, and nothing twice. *)
+\* The reader sees each item's changes in order, with no gaps or duplicates.
 OrderInv == \A p \in Places : \A i \in DOMAIN seen[p] : seen[p][i] = i
 
-(* A reader that has nothing left to do has seen every change. *)
+\* A reader with nothing left to read has seen every change.
 WholeInv ==
   (\A s \in Shards \ closed : IsDue(s) => Unread(s) = {} /\ Ends(s) = {}) =>
     \A p \in Places : Len(seen[p]) = Written(p)
