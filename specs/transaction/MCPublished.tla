@@ -1,4 +1,6 @@
 ---------------------------- MODULE MCPublished ----------------------------
-(* Bounds for the model of Published: all of them constants of the spec. *)
+\* The root module for the finite model of Published, in which two coordinators
+\* run the same transaction and are expected to violate atomicity. The cfg sets
+\* the bounds.
 EXTENDS Published
 =============================================================================

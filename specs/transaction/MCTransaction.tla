@@ -1,5 +1,8 @@
 --------------------------- MODULE MCTransaction ---------------------------
-(* What the transactions of the models do, key by key, and their tokens. *)
+\* Named constant values for the finite models of Transaction. Each value for
+\* Ops is a sequence of transactions, and each transaction lists its operation
+\* on every key. OwnTokens gives each transaction its own idempotency token, and
+\* OneToken makes them retries of one request.
 EXTENDS Transaction
 
 PutAndInsert == << <<"put", "put">>, <<"none", "insert">> >>

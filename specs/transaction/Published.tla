@@ -1,19 +1,22 @@
 ----------------------------- MODULE Published -----------------------------
 (***************************************************************************)
-(* A design that fails: one transaction as the listings of the ATC'23      *)
-(* paper have it, read literally, with a second coordinator that resumes   *)
-(* it while the first one still runs.  An item with an ongoing transaction *)
-(* refuses every prepare, and each coordinator decides by the answers that *)
-(* it got itself.  So one commits, the other cancels, and each item obeys  *)
-(* whom it hears first.  This says nothing about the service itself, whose *)
-(* code the listings abridge.  Transaction has the design that holds.      *)
+(* A design that violates atomicity: one transaction, following the        *)
+(* listings of the ATC'23 paper on DynamoDB transactions literally, with a *)
+(* second coordinator that resumes it while the first is still running.    *)
+(*                                                                         *)
+(* An item with an ongoing transaction rejects every prepare, and each     *)
+(* coordinator decides from the votes that it received itself. One         *)
+(* coordinator can therefore commit while the other cancels, and each item *)
+(* follows the decision that reaches it first. This says nothing about the *)
+(* real service, whose code the listings abridge. The module Transaction   *)
+(* has a correct design.                                                   *)
 (***************************************************************************)
 CONSTANTS Keys, Coordinators
 
 VARIABLES
-  items,  \* how far the transaction has come at each item
-  votes,  \* what each coordinator has heard of each item
-  state   \* of each coordinator
+  items,  \* the transaction's state at each item
+  votes,  \* the vote that each coordinator has received from each item
+  state   \* per coordinator: "preparing", "commit" or "cancel"
 
 vars == <<items, votes, state>>
 
@@ -22,7 +25,8 @@ Init ==
   /\ votes = [c \in Coordinators |-> [k \in Keys |-> "none"]]
   /\ state = [c \in Coordinators |-> "preparing"]
 
-(* A committed item refuses as well: its timestamp is no longer lower. *)
+\* Coordinator c asks item k to prepare. An item that has committed votes no as
+\* well, because its timestamp is no longer below the transaction's.
 Prepare(c, k) ==
   /\ votes[c][k] = "none"
   /\ IF items[k] \in {"untouched", "cancel"}
@@ -37,6 +41,7 @@ Decide(c) ==
        IF \A k \in Keys : votes[c][k] = "yes" THEN "commit" ELSE "cancel"]
   /\ UNCHANGED <<items, votes>>
 
+\* The decision of coordinator c reaches item k.
 Release(c, k) ==
   /\ state[c] # "preparing" /\ items[k] = "ongoing"
   /\ items' = [items EXCEPT ![k] = state[c]]
@@ -49,5 +54,6 @@ Next ==
 
 Spec == Init /\ [][Next]_vars
 
+\* No item commits while another cancels. This design violates the invariant.
 AtomicInv == ~({"commit", "cancel"} \subseteq {items[k] : k \in Keys})
 =============================================================================

@@ -1,24 +1,25 @@
 ---------------------------- MODULE SerialStore ----------------------------
 (***************************************************************************)
-(* What clients may take a store with transactions for: one copy, in which *)
-(* each transaction happens at most once, whole, and in a single step.     *)
-(* A value is the name of whoever wrote it.                                *)
+(* The guarantee that transactions give clients: the store behaves as a    *)
+(* single copy, in which each transaction takes effect atomically and at   *)
+(* most once. An item's value is the id of the transaction that wrote it.  *)
 (***************************************************************************)
 EXTENDS Naturals
 
 CONSTANTS
   Keys,
-  Ops  \* of each transaction and key: "put", "insert", "delete", "check", "none"
+  Ops  \* per transaction and key: "put", "insert", "delete", "check" or "none"
 
 Txs == DOMAIN Ops
 Absent == 0
-Single == 9  \* written outside of a transaction
+Single == 9  \* the value of a non-transactional write
 
 VARIABLES
   store,   \* the value of each key
-  applied  \* the transactions that have happened
+  applied  \* the transactions that have taken effect
 
-(* An insert wants the item to be absent, a check wants it to be there. *)
+\* The condition of t on key k holds: an insert requires the item to be absent,
+\* and a check requires it to exist.
 Holds(t, k, value) ==
   /\ Ops[t][k] = "insert" => value = Absent
   /\ Ops[t][k] = "check" => value # Absent

@@ -1,35 +1,38 @@
 ---------------------------- MODULE Transaction ----------------------------
 (***************************************************************************)
-(* Transactions over several groups, by timestamp ordering and a ledger,   *)
-(* after "Distributed Transactions at Scale in Amazon DynamoDB" (ATC'23).  *)
-(* Nobody waits for a lock: who meets one is refused.  It refines          *)
-(* SerialStore; a transaction happens when the ledger takes its commit.    *)
+(* Transactions across replication groups, using timestamp ordering and a  *)
+(* ledger that records each transaction's state. Source: "Distributed      *)
+(* Transactions at Scale in Amazon DynamoDB" (ATC'23). No request waits    *)
+(* for a lock: one that finds an item locked is rejected. This module      *)
+(* refines SerialStore, and a transaction takes effect when the ledger     *)
+(* records its commit.                                                     *)
 (*                                                                         *)
-(* It differs from the paper's listings (see Published) in three places:   *)
-(* a prepare may come twice, the decision is a conditional write to the    *)
-(* ledger, and a release that finds no lock of its own has succeeded.      *)
+(* It differs from the paper's listings (see Published) in three ways: a   *)
+(* prepare may be repeated, the decision is a conditional write to the     *)
+(* ledger, and a release succeeds even if it finds no lock of its own.     *)
 (*                                                                         *)
-(* There is no set of messages.  Whatever was sent once may arrive at any  *)
-(* later time, again and again, so its action stays enabled.  Only Begin   *)
-(* happens once: Replication writes no call twice.  Coordinators owe       *)
-(* nothing, which covers those that crash and those that come back late.   *)
+(* There is no set of messages. A message that was sent may arrive at any  *)
+(* later time and any number of times, so its action simply stays enabled. *)
+(* Only Begin happens once, because Replication deduplicates retried       *)
+(* calls. A transaction's first coordinator is never required to act,      *)
+(* which covers coordinators that crash or resume late.                    *)
 (*                                                                         *)
-(* Left out, and why that is safe:                                         *)
-(*  - Replicas: each action is one entry of one group's log (Replication). *)
-(*  - Clocks of coordinators: transactions begin in any order of stamps.   *)
-(*  - Indexes and streams: they see a release as any other write.          *)
+(* Omitted, and why that is safe:                                          *)
+(* - Replicas. Each action is one entry in one group's log (Replication).  *)
+(* - Coordinators' clocks. Transactions may begin in any timestamp order.  *)
+(* - Indexes and streams, which treat a release like any other write.      *)
 (***************************************************************************)
 EXTENDS Naturals
 
 CONSTANTS
   Keys,
-  Ops,        \* see SerialStore
-  Tokens,     \* of each transaction, its client's request token
-  Upper,      \* the keys that a split gives to the child
-  ReadKeys,   \* of the one transaction that reads
-  Recovered,  \* the transactions that a sweep may find
-  WritesMax,  \* outside of transactions
-  Kept,       \* for so long a token is remembered
+  Ops,        \* each transaction's operation on each key; see SerialStore
+  Tokens,     \* per transaction: the client's idempotency token
+  Upper,      \* the keys that a split moves to the child group
+  ReadKeys,   \* the keys of the single read-only transaction
+  Recovered,  \* the transactions that recovery may take over
+  WritesMax,  \* the maximum number of non-transactional writes
+  Kept,       \* how long the ledger remembers an idempotency token
   TimeMax
 
 Txs == DOMAIN Ops
@@ -40,23 +43,25 @@ Absent == 0
 Single == 9
 Values == Txs \cup {Absent, Single}
 
-(* No two transactions have the same one: it names their locks, too. *)
+\* A transaction's timestamp. It is unique, and so also identifies its locks.
 Stamp(t) == t
 
 VARIABLES
-  items,     \* of each key: value, stamp (0: the floor), lock, staged value
-  owner,     \* the group that has each key
-  floors,    \* of each group, the stamp of the items that have none
-  ledger,    \* of each token, its transaction and how far that is
-  now,       \* the ledger's time
-  phase,     \* of each transaction's first coordinator
-  votes,     \* what that one has heard of each item
+  items,     \* per key: its value, its timestamp (0 means the group's floor),
+             \* the lock holder's timestamp, and the staged value
+  owner,     \* the group that owns each key
+  floors,    \* per group: the timestamp of items that store none of their own
+  ledger,    \* per idempotency token: its transaction and that transaction's state
+  now,       \* the ledger's clock
+  phase,     \* the phase of each transaction's first coordinator
+  votes,     \* the vote that this coordinator has received from each item
   sent,      \* the decisions that any coordinator has sent to the items
-  released,  \* the items that have answered those
-  writes,    \* how many single writes there were
-  reads,     \* of each key: how far its read is, what it saw, written since?
-  commits,   \* history: which transactions the ledger committed, and when
-  moments    \* history: what the store has been since the read began
+  released,  \* the items that have acknowledged a decision
+  writes,    \* the number of non-transactional writes so far
+  reads,     \* per key: the read-only transaction's round, the value it saw,
+             \* and whether the key has been written since
+  commits,   \* history variable: the committed transactions and their times
+  moments    \* history variable: the store's states since the read began
 
 groupVars == <<items, owner, floors>>
 ledgerVars == <<ledger, now, commits>>
@@ -100,7 +105,8 @@ Init ==
 -----------------------------------------------------------------------------
 Committed == {c.tx : c \in commits}
 
-(* What a committed transaction has staged counts as written. *)
+\* The abstract store, in which a committed transaction's staged values count as
+\* written.
 StoreBar ==
   [k \in Keys |-> IF \E t \in Committed : items[k].lock = Stamp(t)
                   THEN items[k].staged ELSE items[k].value]
@@ -112,7 +118,8 @@ StampOf(k) == IF items[k].stamp = 0 THEN floors[owner[k]] ELSE items[k].stamp
 EntryOf(t) == ledger[Tokens[t]]
 IsListed(t) == phase[t] # "new" /\ EntryOf(t).stamp = Stamp(t)
 
-(* Nothing is kept of an absent item: its stamp goes into the floor. *)
+\* Stores `item` under key k. An absent, unlocked item is not stored at all, and
+\* its timestamp is merged into the group's floor.
 Keep(k, item) ==
   /\ IF item.value = Absent /\ item.lock = 0
      THEN /\ items' = [items EXCEPT ![k] = NoItem]
@@ -124,7 +131,8 @@ Keep(k, item) ==
 IsReading == \E k \in ReadKeys : reads[k].round = 1
 NoteMoment == moments' = IF IsReading THEN moments \cup {StoreBar'} ELSE moments
 
-(* The first decision stands, and whoever brings another is told that one. *)
+\* A coordinator proposes the decision `wish`. The first decision in the ledger
+\* is final, and a coordinator that proposes another adopts it instead.
 Propose(t, wish) ==
   LET state == IF EntryOf(t).state = "open" THEN wish ELSE EntryOf(t).state
   IN /\ IsListed(t) /\ EntryOf(t).state # "done"
@@ -134,7 +142,7 @@ Propose(t, wish) ==
                    THEN commits \cup {[tx |-> t, at |-> now]} ELSE commits
 
 -----------------------------------------------------------------------------
-(* The ledger lists a transaction before any item hears of it. *)
+\* The ledger records a transaction before any item receives a prepare.
 Begin(t) ==
   /\ phase[t] = "new"
   /\ EntryOf(t) = NoEntry
@@ -143,7 +151,8 @@ Begin(t) ==
   /\ phase' = [phase EXCEPT ![t] = "preparing"]
   /\ UNCHANGED <<groupVars, now, commits, votes, sent, released, readVars, writes>>
 
-(* An item is locked and its new value staged, or it refuses. *)
+\* Item k either locks itself for t, stages its new value and votes yes, or
+\* votes no. A repeated prepare that finds t's own lock votes yes again.
 Prepare(t, k) ==
   /\ phase[t] # "new" /\ k \in KeysOf(t)
   /\ LET item == items[k]
@@ -159,7 +168,7 @@ Prepare(t, k) ==
                     THEN [votes EXCEPT ![t][k] = vote] ELSE votes
   /\ UNCHANGED <<owner, floors, ledgerVars, phase, sent, released, readVars, writes>>
 
-(* The coordinator has heard all items. *)
+\* The coordinator has all the votes, and proposes a decision to the ledger.
 Decide(t) ==
   /\ phase[t] = "preparing"
   /\ \A k \in KeysOf(t) : votes[t][k] # "none"
@@ -170,16 +179,17 @@ Decide(t) ==
   /\ UNCHANGED <<groupVars, now, released, reads, writes>>
   /\ NoteMoment
 
-(* Another coordinator takes the first one for dead, rightly or not. *)
+\* Another coordinator presumes, rightly or not, that the first has failed, and
+\* proposes to cancel.
 Recover(t) ==
   /\ t \in Recovered
   /\ Propose(t, "cancel")
   /\ UNCHANGED <<groupVars, now, phase, votes, released, readVars, writes>>
 
 (***************************************************************************)
-(* A commit or a cancel reaches group g.  The item takes the stamp even if *)
-(* it was never locked, so that a prepare that is still on its way locks   *)
-(* nothing.  A group that has given the key away does not answer for it.   *)
+(* Decision d for key k reaches group g. The item takes t's timestamp even *)
+(* if it was never locked, so that a delayed prepare cannot lock it. A     *)
+(* group that no longer owns the key does not acknowledge the decision.    *)
 (***************************************************************************)
 Release(t, k, d, g) ==
   /\ d \in sent[t] /\ k \in KeysOf(t)
@@ -190,7 +200,8 @@ Release(t, k, d, g) ==
   /\ released' = [released EXCEPT ![t] = @ \cup {k}]
   /\ UNCHANGED <<owner, ledgerVars, phase, votes, sent, moments, writes>>
 
-(* All items have answered.  The token of a cancelled one is free again. *)
+\* All items have acknowledged the decision. The token of a cancelled
+\* transaction becomes free for reuse.
 Finish(t) ==
   /\ IsListed(t) /\ EntryOf(t).state \in Decisions
   /\ released[t] = KeysOf(t)
@@ -199,14 +210,14 @@ Finish(t) ==
        ELSE NoEntry]
   /\ UNCHANGED <<groupVars, now, commits, txVars, readVars, writes>>
 
-(* A token has been kept for long enough. *)
+\* The ledger forgets a token once its retention time has passed.
 Forget(token) ==
   /\ ledger[token].state = "done"
   /\ now >= ledger[token].at + Kept
   /\ ledger' = [ledger EXCEPT ![token] = NoEntry]
   /\ UNCHANGED <<groupVars, now, commits, txVars, readVars, writes>>
 
-(* A put or a delete outside of transactions: a locked item refuses it. *)
+\* A non-transactional put or delete, which a locked item rejects.
 Write(k, v) ==
   /\ writes < WritesMax /\ items[k].lock = 0
   /\ Keep(k, [items[k] EXCEPT !.value = v])
@@ -216,7 +227,8 @@ Write(k, v) ==
 
 IsFree(k) == items[k].lock = 0
 
-(* The first round of a transaction that reads.  It writes nothing. *)
+\* The first round of a read-only transaction reads an unlocked item. It writes
+\* nothing.
 Read(k) ==
   /\ k \in ReadKeys /\ reads[k].round = 0
   /\ IsFree(k)
@@ -224,14 +236,16 @@ Read(k) ==
   /\ moments' = moments \cup {StoreBar}
   /\ UNCHANGED <<groupVars, ledgerVars, txVars, writes>>
 
-(* The second round: the log has no write of the item since the first. *)
+\* The second round confirms that the item is unlocked and has not been written
+\* since the first.
 Confirm(k) ==
   /\ reads[k].round = 1 /\ \A other \in ReadKeys : reads[other].round > 0
   /\ IsFree(k) /\ ~reads[k].isWritten
   /\ reads' = [reads EXCEPT ![k].round = 2]
   /\ UNCHANGED <<groupVars, ledgerVars, txVars, moments, writes>>
 
-(* Locks and stamps go with their keys, and both groups have the floor. *)
+\* The group splits. Locks and timestamps move with their keys, and the child
+\* inherits the floor.
 Split ==
   /\ \E k \in Upper : owner[k] = 1
   /\ owner' = [k \in Keys |-> IF k \in Upper THEN 2 ELSE 1]
@@ -260,7 +274,7 @@ Next ==
 
 Spec == Init /\ [][Next]_vars
 
-(* Some sweep runs. *)
+\* Some recovery process eventually runs, and decisions are delivered.
 LiveSpec ==
   /\ Spec
   /\ \A t \in Txs :
@@ -269,33 +283,36 @@ LiveSpec ==
             WF_vars(\E d \in Decisions, g \in Groups : Release(t, k, d, g))
 
 -----------------------------------------------------------------------------
-(* No item is told to commit what another is told to cancel. *)
+\* No transaction has both a commit and a cancel sent to its items.
 AtomicInv == \A t \in Txs : sent[t] # Decisions
 
 (***************************************************************************)
-(* An item that has answered a decision is never locked for it again.  So  *)
-(* no lock outlives its entry of the ledger; and since clients are         *)
-(* answered after all items, a single read may pass a lock by: the write   *)
-(* that it misses has not been acknowledged.                               *)
+(* An item that has acknowledged a decision is never locked by that        *)
+(* transaction again, so no lock outlives its ledger entry. Clients get    *)
+(* their reply only after all items have acknowledged. A non-transactional *)
+(* read may therefore ignore a lock, because the write that it misses is   *)
+(* not yet acknowledged.                                                   *)
 (***************************************************************************)
 ReleasedInv == \A t \in Txs : \A k \in released[t] : items[k].lock # Stamp(t)
 
-(* No transaction is refused for its own lock. *)
+\* No transaction is rejected because of its own lock.
 OwnLockInv ==
   \A t \in Txs, k \in Keys : items[k].lock = Stamp(t) => votes[t][k] # "no"
 
-(* What both rounds have seen was the store at one moment of the read. *)
+\* The values that both rounds confirm existed together at some moment during
+\* the read.
 ReadInv ==
   ReadKeys # {} /\ (\A k \in ReadKeys : reads[k].round = 2) =>
     \E moment \in moments : \A k \in ReadKeys : moment[k] = reads[k].value
 
-(* A request that comes again within the token's time is not done again. *)
+\* A request that is retried within the token's retention time is not committed
+\* twice.
 OnceInv ==
   \A a, b \in commits :
     a.tx # b.tx /\ Tokens[a.tx] = Tokens[b.tx] /\ a.at <= b.at =>
       b.at >= a.at + Kept
 
-(* Every transaction ends, and leaves no lock. *)
+\* Every transaction eventually finishes and leaves no locks.
 EndsProp ==
   <>[](/\ \A token \in Txs : ledger[token].state \in {"none", "done"}
        /\ \A k \in Keys : items[k].lock = 0)
