@@ -1,33 +1,33 @@
 ----------------------------- MODULE ItemCommit -----------------------------
 (***************************************************************************)
-(* How a node's item store takes the snapshots that the log's TakeSnapshot *)
-(* takes in one step.  A commit collects what all groups have applied,     *)
-(* waits until the log holds those slots durably, and writes items and     *)
-(* slots in one synced batch.  Only then does it report the slots, up to   *)
-(* which the log may be truncated.  Groups apply more slots meanwhile.     *)
+(* How a node's item store takes a snapshot, which the write-ahead log's   *)
+(* spec treats as the single step TakeSnapshot. A commit of the store      *)
+(* collects the slots that all groups have applied, waits until the log    *)
+(* holds them durably, and writes the items and slot numbers in one synced *)
+(* batch. Only then does it report those slots, up to which the log may be *)
+(* truncated. Groups keep applying slots in the meantime. Source: Ongaro,  *)
+(* Consensus: Bridging Theory and Practice, section 5.2.                   *)
 (*                                                                         *)
-(* Source: Ongaro, Consensus: Bridging Theory and Practice, section 5.2.   *)
-(*                                                                         *)
-(* Left out, and why that is safe:                                         *)
-(*  - Keys and values: each slot writes one item, named by its number.     *)
-(*  - A crash inside the write.  A batch is atomic, so the disk is as      *)
-(*    before Write or as after it.                                         *)
-(*  - Copies, removals and splits of groups, which the simulator checks.   *)
+(* Omitted, and why that is safe:                                          *)
+(* - Keys and values. Each slot writes one item, named after the slot.     *)
+(* - A crash during the write. A batch is atomic, so the disk is in its    *)
+(*   state either before or after Write.                                   *)
+(* - Copies, removals and splits of groups, which the simulator checks.    *)
 (***************************************************************************)
 EXTENDS Naturals
 
 CONSTANTS
   Groups,
-  SlotMax   \* how many slots a group ever applies
+  SlotMax   \* the maximum number of slots that a group applies
 
 VARIABLES
   phase,     \* "idle", waiting for the "log" or the "disk", or "stopped"
   applied,   \* the last slot that each group has applied
   visible,   \* the items that reads return
-  batch,     \* the slots of the commit in progress; 0: the group has none
-  logged,    \* auxiliary: the slots that the log confirmed to be durable
-  stored,    \* the slots on the disk
-  items,     \* the items on the disk
+  batch,     \* per group: the last slot in the current commit, or 0 for none
+  logged,    \* history variable: the slots that the log has confirmed as durable
+  stored,    \* per group: the last slot stored on disk
+  items,     \* the items on disk
   snapshot   \* the slots that the store reports as durable
 
 vars == <<phase, applied, visible, batch, logged, stored, items, snapshot>>
@@ -68,7 +68,8 @@ LogSynced ==
   /\ phase' = "disk"
   /\ UNCHANGED <<applied, visible, batch, disk, snapshot>>
 
-(* The writes stay in memory, for reads and for the next commit. *)
+\* The log fails to sync. The writes stay in memory, for reads and for the next
+\* commit.
 LogFailed ==
   /\ phase = "log"
   /\ phase' = "idle" /\ batch' = None
@@ -87,7 +88,7 @@ WriteFailed ==
   /\ phase' = "stopped" /\ batch' = None
   /\ UNCHANGED <<applied, visible, logged, disk, snapshot>>
 
-(* The node loses its memory, and opens the store again. *)
+\* The node loses its memory and reopens the store.
 Restart ==
   /\ phase' = "idle" /\ batch' = None
   /\ applied' = stored /\ snapshot' = stored /\ visible' = items
@@ -108,11 +109,12 @@ Spec == Init /\ [][Next]_vars
 (* The disk holds every slot that may be truncated from the log. *)
 SnapshotInv == \A g \in Groups : 1..snapshot[g] \subseteq items[g]
 
-(* The items on the disk are those of one slot, which the log has not lost. *)
+\* The items on disk are exactly those up to the stored slot, and the log has
+\* made that slot durable.
 StoredInv == \A g \in Groups : items[g] = 1..stored[g] /\ stored[g] <= logged[g]
 
 VisibleInv == \A g \in Groups : visible[g] = 1..applied[g]
 
-(* A snapshot never goes back, even in a crash. *)
+\* The reported snapshot never moves backwards, even across a crash.
 MonotonicProp == [][\A g \in Groups : snapshot'[g] >= snapshot[g]]_vars
 =============================================================================

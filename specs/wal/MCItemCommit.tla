@@ -1,4 +1,6 @@
 ---------------------------- MODULE MCItemCommit ----------------------------
-(* Bounds for the models of ItemCommit: all of them constants of the spec. *)
+\* The root module for the finite model of ItemCommit, in which groups apply
+\* slots while the item store commits, fails and restarts. The cfg sets the
+\* bounds.
 EXTENDS ItemCommit
 =============================================================================

@@ -1,4 +1,5 @@
 -------------------------------- MODULE MCWal --------------------------------
-(* Bounds for the models of Wal: all of them constants of the spec. *)
+\* The root module for the finite models of Wal, in which a log suffers crashes
+\* and bit flips. Each cfg sets the bounds.
 EXTENDS Wal
 =============================================================================

@@ -1,40 +1,46 @@
 -------------------------------- MODULE Wal --------------------------------
 (***************************************************************************)
-(* The write-ahead log of one replica on one disk: appended through the    *)
-(* page cache, made durable by fsync, read back after a crash, archived in *)
-(* segments, and truncated.  A record carries a checksum made when the     *)
-(* entry was made, and `through`: how far the log was durable when the     *)
-(* record was written.  A bad record is *corrupt* if a later valid one     *)
-(* says that it was durable; else it is *torn*, or was the last thing the  *)
-(* disk made durable: nothing on this disk can tell.  Either way the       *)
-(* replica is quarantined, and neither votes nor serves, until its peers   *)
-(* gave it all that was acknowledged.  Only a record that the file's end   *)
-(* cuts short was certainly never durable, and is dropped in silence.      *)
+(* The write-ahead log of one replica on one disk. Records are appended    *)
+(* through the page cache, made durable by fsync, read back after a crash, *)
+(* archived in segments, and truncated.                                    *)
+(*                                                                         *)
+(* Each record carries a checksum, computed when its entry was created,    *)
+(* and `through`, the position up to which the log was durable when the    *)
+(* record was written. An invalid record is "corrupt" if a later valid     *)
+(* record shows that it was durable. Otherwise it is called "torn",        *)
+(* although it might instead have been among the last records synced and   *)
+(* damaged later, which the disk alone cannot reveal. In both cases the    *)
+(* replica is quarantined: it neither votes nor serves until its peers     *)
+(* have supplied everything that was acknowledged. Only a record that is   *)
+(* cut short by the end of the file was certainly never durable, and is    *)
+(* dropped silently.                                                       *)
 (*                                                                         *)
 (* Sources: the DynamoDB paper of USENIX ATC 2022, sections 5.1 and 5.2;   *)
 (* Alagappan et al., Protocol-Aware Recovery, FAST 2018.                   *)
 (*                                                                         *)
-(* Left out, and why that is safe:                                         *)
-(*  - What peers do.  They hold every acknowledged entry: Replication's    *)
-(*    DurableInv.  Repair takes it from them in one step.                  *)
-(*  - What the entries say: a record's body is right or wrong.             *)
-(*  - Damage to the archive after its manifest was read back: that is      *)
-(*    Scrub's.                                                             *)
+(* Omitted, and why that is safe:                                          *)
+(* - The peers' behaviour. They hold every acknowledged entry, by          *)
+(*   DurableInv in Replication, and Repair fetches entries in one step.    *)
+(* - The contents of entries. A record's body is "right" or "wrong".       *)
+(* - Damage to an archived segment after it was read back and listed in    *)
+(*   the manifest, which Scrub covers.                                     *)
 (***************************************************************************)
 EXTENDS Naturals, Sequences, FiniteSets
 
 CONSTANTS
-  PositionMax,   \* how many entries are ever appended
-  SegmentSize,   \* records of one segment
-  PendingMax,    \* entries that wait in memory to be written
-  CrashMax,      \* crashes of the whole machine
-  FlipMax        \* damages: in memory, on the disk, on the way to the archive
+  PositionMax,   \* the maximum number of entries
+  SegmentSize,   \* the number of records in a segment
+  PendingMax,    \* the maximum number of entries queued in memory
+  CrashMax,      \* the maximum number of machine crashes
+  FlipMax        \* the maximum number of bit flips, whether in memory, on disk
+                 \* or in transit to the archive
 
 Segments == 1..(PositionMax \div SegmentSize)
 Positions == 1..PositionMax
 Flag == {"right", "wrong"}
 
-(* A record as the file holds it; `whole` unless the file ends inside it. *)
+\* A record in the file. Its checksum `sum` matches if it equals `body`. `whole`
+\* is FALSE if the file ends in the middle of the record.
 Record == [body: Flag, sum: Flag, through: 0..PositionMax, whole: BOOLEAN]
 
 ASSUME LimitsAssumption ==
@@ -42,19 +48,19 @@ ASSUME LimitsAssumption ==
 
 VARIABLES
   mode,       \* "up", "down", or "quarantined"
-  reason,     \* why it is quarantined: "corrupt" or "torn"; else "none"
-  pending,    \* entries in memory, in order, not written yet
+  reason,     \* the reason for quarantine: "corrupt", "torn" or "none"
+  pending,    \* the entries queued in memory and not yet written
   first,      \* the position of the first record in the file
-  file,       \* the records as the page cache has them
-  known,      \* the last position the replica holds, votes on and serves
-  durable,    \* how far the replica knows its file to be durable
-  synced,     \* auxiliary: how far the disk itself made it durable
-  acked,      \* auxiliary: the greatest position ever acknowledged
+  file,       \* the records, as seen through the page cache
+  known,      \* the last position that the replica holds, votes on and serves
+  durable,    \* the last position that the replica believes to be durable
+  synced,     \* history variable: the last position that really is durable
+  acked,      \* history variable: the highest position ever acknowledged
   snapshot,   \* the position of the durable local snapshot
-  archive,    \* [Segments -> {"none"} \cup Flag] what was uploaded
+  archive,    \* [Segments -> {"none"} \cup Flag]: the uploaded segments
   manifest,   \* the segments that the archive's manifest lists
-  crashes,    \* auxiliary: crashes so far
-  flips       \* auxiliary: damages so far
+  crashes,    \* history variable: the number of crashes so far
+  flips       \* history variable: the number of bit flips so far
 
 vars == <<mode, reason, pending, first, file, known, durable, synced, acked,
           snapshot, archive, manifest, crashes, flips>>
@@ -99,7 +105,7 @@ From(s) == (s - 1) * SegmentSize + 1
 To(s) == s * SegmentSize
 
 (***************************************************************************)
-(* The log takes an entry, with the checksum that its maker gave it.       *)
+(* The log queues an entry, with the checksum computed by its creator.     *)
 (***************************************************************************)
 Submit ==
   /\ mode = "up"
@@ -110,8 +116,8 @@ Submit ==
                  flips>>
 
 (***************************************************************************)
-(* The first waiting entry is written to the page cache.  Its checksum is  *)
-(* compared first, and not made anew.                                      *)
+(* The oldest queued entry is written to the page cache. Its original      *)
+(* checksum is verified and stored, not recomputed.                        *)
 (***************************************************************************)
 Write ==
   /\ mode = "up"
@@ -126,8 +132,8 @@ Write ==
                  crashes, flips>>
 
 (***************************************************************************)
-(* An entry that was damaged in memory stops the replica: nothing of it is *)
-(* written.                                                                *)
+(* An entry that was damaged in memory is not written, and stops the       *)
+(* replica.                                                                *)
 (***************************************************************************)
 Refuse ==
   /\ mode = "up"
@@ -136,7 +142,7 @@ Refuse ==
   /\ mode' = "down" /\ pending' = <<>> /\ known' = 0 /\ durable' = 0
   /\ UNCHANGED <<reason, disk, acked, stored, crashes, flips>>
 
-(* One fsync for all that was written. *)
+\* One fsync makes everything written so far durable.
 Sync ==
   /\ mode = "up"
   /\ durable < Last
@@ -144,7 +150,7 @@ Sync ==
   /\ UNCHANGED <<mode, reason, pending, first, file, known, acked, stored,
                  crashes, flips>>
 
-(* What is durable may be acknowledged, and counted by a leader. *)
+\* Durable entries may be acknowledged, and then count towards a quorum.
 Acknowledge ==
   /\ mode = "up"
   /\ acked < durable
@@ -153,9 +159,10 @@ Acknowledge ==
                  flips>>
 
 (***************************************************************************)
-(* The machine loses its power: of the records not synced any may be lost, *)
-(* any may be damaged, later ones kept where earlier ones are not, and the *)
-(* file may end inside one.  In a killed process they are simply there.    *)
+(* The machine loses power. Any unsynced record may be lost or damaged,    *)
+(* even if later ones survive, and the file may end in the middle of one.  *)
+(* If only the process is killed they all survive, which is one of these   *)
+(* outcomes.                                                               *)
 (***************************************************************************)
 Crash ==
   /\ mode # "down"
@@ -176,20 +183,20 @@ Crash ==
 -----------------------------------------------------------------------------
 Bad == {p \in Stored : ~Valid(At(p))}
 
-(* A later valid record says that p was durable. *)
+\* A later valid record shows that position p was durable.
 Certified(p) == \E q \in Stored : q > p /\ Valid(At(q)) /\ At(q).through >= p
 
 FirstBad == CHOOSE p \in Bad : \A q \in Bad : p <= q
 
-(* The file ends inside its last record, and every other one is whole. *)
+\* The file ends in the middle of its last record, and all others are valid.
 CutShort == Bad = {Last} /\ ~At(Last).whole
 
-(* What is left when everything from position p on is dropped. *)
+\* The file without the records from position p onwards.
 Before(p) == SubSeq(file, 1, p - first)
 
 (***************************************************************************)
-(* The replica reads its file back.  What it keeps is synced before it is  *)
-(* counted: a second crash must not take back what was read.               *)
+(* The replica reads its file back. It syncs the records that it keeps     *)
+(* before relying on them, so that a second crash cannot lose them.        *)
 (***************************************************************************)
 Recover ==
   /\ mode = "down"
@@ -205,10 +212,10 @@ Recover ==
   /\ UNCHANGED <<pending, first, acked, stored, crashes, flips>>
 
 (***************************************************************************)
-(* The peers supply what was acknowledged.  A corrupt record is replaced   *)
-(* where it stands, and everything from the first torn one on is dropped.  *)
-(* The peers may have no copy of a corrupt record that was not             *)
-(* acknowledged: then the replica is rebuilt, and keeps nothing.           *)
+(* The peers supply the acknowledged entries. Corrupt records are replaced *)
+(* in place, and everything from the first torn record onwards is dropped. *)
+(* The peers may have no copy of a corrupt record that was never           *)
+(* acknowledged. In that case the replica keeps nothing and is rebuilt.    *)
 (***************************************************************************)
 Repair ==
   /\ mode = "quarantined"
@@ -226,7 +233,7 @@ Repair ==
   /\ UNCHANGED <<pending, first, acked, stored, crashes, flips>>
 
 -----------------------------------------------------------------------------
-(* All applied up to what is acknowledged, and durable. *)
+\* The replica takes a durable snapshot that covers all acknowledged entries.
 TakeSnapshot ==
   /\ mode = "up"
   /\ snapshot < acked
@@ -234,7 +241,8 @@ TakeSnapshot ==
   /\ UNCHANGED <<mode, reason, pending, disk, known, durable, acked, archive,
                  manifest, crashes, flips>>
 
-(* A whole segment of acknowledged entries is copied, each record checked. *)
+\* A full segment of acknowledged entries is uploaded to the archive, after each
+\* record's checksum is verified.
 Upload(s) ==
   /\ mode = "up"
   /\ archive[s] # "right" /\ s \notin manifest
@@ -246,7 +254,8 @@ Upload(s) ==
   /\ UNCHANGED <<mode, reason, pending, disk, known, durable, acked, snapshot,
                  manifest, crashes, flips>>
 
-(* The next segment is read back, and only then listed. *)
+\* The next segment is read back from the archive and verified, and only then
+\* listed in the manifest.
 List(s) ==
   /\ mode = "up"
   /\ s \notin manifest
@@ -256,7 +265,8 @@ List(s) ==
   /\ UNCHANGED <<mode, reason, pending, disk, known, durable, acked, snapshot,
                  archive, crashes, flips>>
 
-(* The first segment of the file leaves it. *)
+\* The first segment is removed from the file, once both the archive and a
+\* snapshot cover it.
 Truncate(s) ==
   /\ mode = "up"
   /\ From(s) = first /\ To(s) <= Last
@@ -268,7 +278,7 @@ Truncate(s) ==
                  crashes, flips>>
 
 -----------------------------------------------------------------------------
-(* Damage: to the entry that is written next, in memory. *)
+\* A bit flips in memory, in the next entry to be written.
 FlipMemory ==
   /\ flips < FlipMax
   /\ pending # <<>> /\ Head(pending).body = "right"
@@ -276,7 +286,7 @@ FlipMemory ==
   /\ flips' = flips + 1
   /\ UNCHANGED <<mode, reason, disk, known, durable, acked, stored, crashes>>
 
-(* Damage: to the record of position p, on the disk. *)
+\* A bit flips on disk, in the record at position p.
 FlipDisk(p) ==
   /\ flips < FlipMax
   /\ p \in Stored /\ p <= synced /\ At(p).body = "right"
@@ -285,7 +295,7 @@ FlipDisk(p) ==
   /\ UNCHANGED <<mode, reason, pending, first, synced, known, durable, acked,
                  stored, crashes>>
 
-(* Damage: to a segment on its way to the archive. *)
+\* A bit flips in a segment in transit to the archive.
 FlipArchive(s) ==
   /\ flips < FlipMax
   /\ archive[s] = "right" /\ s \notin manifest
@@ -314,50 +324,52 @@ Next ==
 
 Spec == Init /\ [][Next]_vars
 
-(* A replica that is down comes back, and one in quarantine leaves it. *)
+\* A replica that is down eventually restarts, and one in quarantine is
+\* repaired.
 Fairness == WF_vars(Recover) /\ WF_vars(Repair)
 
 LiveSpec == Spec /\ Fairness
 
 -----------------------------------------------------------------------------
-(* A replica that votes and serves holds all that was acknowledged. *)
+\* A replica that votes and serves holds every acknowledged entry.
 RecoveredInv == mode = "up" => known >= acked
 
-(* What it read back is there and valid, unless the disk was damaged since. *)
+\* A running replica's file ends at the last position that it claims to hold.
 HeldInv == mode = "up" => known = Last
 
-(* What is acknowledged was durable, if only until it was damaged. *)
+\* Every acknowledged entry was synced, although it may have been damaged since.
 DurableInv == acked <= synced
 
-(* A replica never believes more to be durable than the disk made durable. *)
+\* A replica never believes that more is durable than really is.
 SyncedInv == durable <= known /\ durable <= synced
 
-(* Quarantine has a reason, and only quarantine has. *)
+\* A reason is recorded exactly while the replica is quarantined.
 QuarantineInv == (mode = "quarantined") <=> (reason # "none")
 
-(* No valid record has a wrong body: damage is never silent. *)
+\* No valid record has a wrong body, so damage is always detectable.
 NoSilentInv ==
   \A p \in Stored : Valid(At(p)) => At(p).body = "right"
 
-(* What left the log is in the archive, undamaged, and in a snapshot. *)
+\* Every truncated entry is both intact in the archive and covered by a
+\* snapshot.
 TruncatedInv ==
   /\ first - 1 <= snapshot
   /\ \A s \in Segments : To(s) < first => s \in manifest /\ archive[s] = "right"
 
-(* The manifest has no holes, and lists nothing that is not there. *)
+\* The manifest has no gaps, and lists only intact segments.
 ManifestInv ==
   /\ \A s \in manifest, t \in Segments : t < s => t \in manifest
   /\ \A s \in manifest : archive[s] = "right"
 
-(* A crash alone is never called corruption. *)
+\* A crash without a bit flip is never reported as corruption.
 NoFalseAlarmInv == reason = "corrupt" => flips > 0
 
-(* No valid record says that a record called torn was durable. *)
+\* A record is classified as torn only if no valid record shows it was durable.
 CorruptProp ==
   [][mode = "down" /\ reason' = "torn" =>
        \A q \in Stored : Valid(At(q)) => At(q).through < FirstBad]_vars
 
-(* A replica comes up on valid records alone. *)
+\* A replica resumes service only when all its records are valid.
 IntactProp == [][mode # "up" /\ mode' = "up" => Bad' = {}]_vars
 
 Healed == mode = "up"
