@@ -1,27 +1,32 @@
 ------------------------------ MODULE MemberStep ------------------------------
 (***************************************************************************)
-(* One step of one replica, as it is taken, held to Membership.  Its other *)
-(* members are there by name alone: what an action reads of them has       *)
-(* come with a message, or with the step.  Slots are counted from where    *)
-(* the step begins to matter, ballots by their order among those that it   *)
-(* is about.  That the replicas agree is for the invariants to tell.       *)
+(* Checks a single step of one running replica against Membership.         *)
 (*                                                                         *)
-(* Messages are the one that was received, what was sent, and the writes   *)
-(* on their way to the disk, as RecordedMembership has them: the oldest,   *)
-(* and the one that the step makes.                                        *)
+(* The other members are represented only by their names. Anything that an *)
+(* action reads about them comes from a message or from the recorded step. *)
+(* To keep states small, slots are renumbered from the first that the step *)
+(* depends on, and ballots are renumbered by their order among those that  *)
+(* the step involves. Agreement between replicas is not checked here. It   *)
+(* follows from the spec's invariants.                                     *)
+(*                                                                         *)
+(* `msgs` holds the message received, the messages sent, and the disk      *)
+(* writes that await an fsync, as in RecordedMembership. Of those writes   *)
+(* it holds only the oldest and the one that this step makes.              *)
 (***************************************************************************)
 EXTENDS RecordedMembership
 
-VARIABLE claim \* what the code says it did: the action, and its arguments
+VARIABLE claim \* the action that the code claims to have taken, and its arguments
 
+\* The replica whose step is checked.
 Me == "r"
 Names == {Me, "a", "b", "c", "d"}
 
-\* Whoever leads under an even ballot is the replica itself.
+\* Ballots are renumbered so that the even ones belong to this replica.
 BallotsByNumber == {b \in Rounds .. 10 * Rounds : b % Rounds # 0}
 OwnersByNumber == [b \in Ballot |-> IF b % 2 = 0 THEN Me ELSE "a"]
 
-\* A command is a set: of one word, or of the next members with their epoch.
+\* Every command is encoded as a set: {"noop"}, {"call"}, or, for a membership
+\* change, the new members plus a tag from Epochal for the epoch that it ends.
 Nothing == {"noop"}
 OneCall == {{"call"}}
 Epochal == {"in1", "in2", "in3"}
@@ -35,7 +40,7 @@ PlanOfChange ==
 DurableImage(r) ==
   [promised |-> promised[r], logBallot |-> logBallot[r], log |-> log[r]]
 
-\* As SendWhenDurable, for the one replica that writes.
+\* Replaces Send. It is SendWhenDurable for the case in which only Me writes.
 SendMine(sent) ==
   LET waiting == {m \in sent : m.type \in Telling}
       write == [type |-> "write", of |-> Me, was |-> Image(Me),
@@ -45,7 +50,8 @@ SendMine(sent) ==
            /\ msgs' = msgs \cup sent
       ELSE msgs' = msgs \cup (sent \ waiting) \cup {write}
 
-\* What is sent again is what a candidate or leader may say.
+\* A retransmission may contain only messages that match the current state of
+\* the candidate or leader.
 SendAgain(r) ==
   /\ phase[r] # "follower"
   /\ Durable(r).promised >= ballot[r]
@@ -60,6 +66,8 @@ SendAgain(r) ==
   /\ UNCHANGED <<environmentVars, lin, configVars, keptVars, acceptorVars,
                  leaderVars, commit, grants>>
 
+\* {Me} for the action that the code claims, and otherwise {}, which disables
+\* the other disjuncts of MemberNext.
 By(action) == IF claim.action = action THEN {Me} ELSE {}
 
 MemberNext ==

@@ -1,19 +1,21 @@
 ----------------------------- MODULE RecordedGroup -----------------------------
 (***************************************************************************)
-(* What `triad validate` checks the recorded run of one group against.     *)
-(* The protocol is Membership's, with the fsyncs of RecordedMembership.    *)
-(* This module adds what clients see.  The rules are those of Replication  *)
-(* ("Clients"), extended to log entries that write several keys and to     *)
-(* groups whose members change or that split:                              *)
+(* The spec against which `triad validate` checks a recorded run of one    *)
+(* replication group.                                                      *)
 (*                                                                         *)
+(* The protocol is that of Membership, with the fsyncs of                  *)
+(* RecordedMembership. This module adds the results that clients see. The  *)
+(* rules are those of Replication ("Clients"), extended to log entries     *)
+(* that write several keys and to groups that change members or split:     *)
 (* - A read returns the last value in the committed log.                   *)
-(* - A leader decides a write on its whole log, pending entries included.  *)
+(* - A leader evaluates a write against its whole log, including           *)
+(*   uncommitted entries.                                                  *)
 (* - A request is logged at most once, and is never refused once logged.   *)
-(* - A write is acknowledged after its slot is chosen.  A refusal is a     *)
+(* - A write is acknowledged after its slot is chosen. A refusal is a      *)
 (*   read, so it also needs the lease.                                     *)
 (* - The child of a split starts with its parent's chosen log.             *)
 (*                                                                         *)
-(* Left out: how a leader computes a write from the values that it read    *)
+(* Omitted: how a leader computes a write from the values that it read     *)
 (* (expressions, index entries, the steps of Transaction.tla), and reads   *)
 (* of key ranges, which nodes do not record.                               *)
 (*                                                                         *)
@@ -27,8 +29,8 @@ CONSTANTS
   LastSlot,   \* the length of the longest log
   Value,      \* the values of items and answers, Absent included
   Versions,   \* [key -> Seq([slot, call, value, moved])]: the writes to a key
-              \* that any leader logged, latest slot first.  moved: the entry
-              \* is a split that gives the key to a child
+              \* that any leader logged, latest slot first. `moved` marks a
+              \* split that gives the key to a child.
   Attempts    \* [request -> SUBSET [slot, call]]: where leaders logged it
 
 Absent == "absent"
@@ -66,8 +68,8 @@ Replies(r) == {m \in msgs : m.type = "reply" /\ m.of = r}
 
 TakesRequests(r) == alive[r] /\ phase[r] = "leader" /\ promised[r] = ballot[r]
 
-\* In place of Chosen, whose cost is quadratic in the length of the log.  The
-\* result is the same, because Holders changes only where a member's log ends.
+\* Replaces Chosen, whose cost is quadratic in the length of the log. The result
+\* is the same, because Holders changes only where a member's log ends.
 ChosenAtEdges(r) ==
   LET edges == {acked[r][q] : q \in Replica}
                  \cup {Len(Durable(r).log), Len(log[r])}
@@ -90,8 +92,9 @@ EventualReadReturns(r, key, value) ==
   /\ UNCHANGED vars
 
 -------------------------------------------------------------------------------
-(* Writes.  One step of the code is some of Sees and Compares, followed by  *)
-(* Put and Await, by Refuse, or (for a request that is logged) by Await.    *)
+\* Writes. One step of the code corresponds to any number of Sees and Compares
+\* steps, followed by Put and Await, by Refuse, or (for a request that is
+\* already logged) by Await alone.
 
 \* The leader reads a value in order to decide a write.
 Sees(r, key, value) ==
@@ -105,7 +108,7 @@ Compares(r, key, value, holds) ==
   /\ \E seen \in Pending(r, key) : holds = (seen = value)
   /\ UNCHANGED vars
 
-\* Replies that were pending under an earlier ballot are never sent.
+\* Queues a reply, and discards any that were pending under an earlier ballot.
 Expect(r, request, slot, ok, answer) ==
   /\ msgs' = (msgs \ {m \in Replies(r) : m.bal # ballot[r]})
                \cup {[type |-> "reply", of |-> r, bal |-> ballot[r],
@@ -119,7 +122,8 @@ Await(r, request, slot, answer) ==
   /\ LoggedAt(r, request) = {slot}
   /\ Expect(r, request, slot, TRUE, answer)
 
-\* The leader logs nothing.  Its answer waits for all the slots that it saw.
+\* The leader refuses a request and logs nothing. Its reply waits until all the
+\* slots that it read are committed.
 Refuse(r, request, slot, answer) ==
   /\ TakesRequests(r)
   /\ Open(r)
@@ -127,9 +131,9 @@ Refuse(r, request, slot, answer) ==
   /\ slot = Len(log[r])
   /\ Expect(r, request, slot, FALSE, answer)
 
-\* Replies leave in slot order.  A refusal may still be sent after a change of
-\* members was proposed, because it was decided before.  A leader that has ended
-\* its epoch still acknowledges writes, but no longer has the lease.
+\* Replies are sent in slot order. A refusal may still be sent after a
+\* membership change was proposed, because it was decided earlier. A leader that
+\* has ended its epoch still acknowledges writes, but no longer has the lease.
 Reply(r, request, status, answer) ==
   /\ alive[r]
   /\ \E w \in Replies(r) :
@@ -148,8 +152,8 @@ Reply(r, request, status, answer) ==
 -------------------------------------------------------------------------------
 (* The environment *)
 
-\* So many steps of Advance at once: most of a real run is waiting.  After Lease
-\* ticks nothing is left to expire.
+\* Takes `ticks` steps of Advance at once, because a real run spends most of its
+\* time waiting. After Lease ticks, nothing is left to expire.
 Elapse(ticks) ==
   LET aged(S) == {[g EXCEPT !.left = @ - ticks] : g \in {h \in S : h.left > ticks}}
       about == {m \in msgs : m.type \in {"renew", "grant"}}
@@ -161,8 +165,8 @@ Elapse(ticks) ==
       /\ UNCHANGED <<phase, ballot, votes, barrier, acked, acceptorVars,
                      environmentVars, lin, configVars, keptVars, commit>>
 
-\* A client sends a request again.  A later leader that lacks it may log the
-\* very same entry in the same slot, which Membership calls the same command.
+\* A client retries a request. A later leader that lacks it may log an identical
+\* entry in the same slot, which Membership treats as the same command.
 Retry(c) ==
   /\ made' = made \ {c}
   /\ UNCHANGED <<msgs, alive, crashes, lin, configVars, keptVars, acceptorVars,
@@ -171,7 +175,7 @@ Retry(c) ==
 \* The next two actions only remove behaviours.  They keep the states of a long
 \* run small and few.
 
-\* A Grant that answers the renewal of which so many ticks are left.
+\* A Grant step that answers the particular renewal with `left` ticks remaining.
 GrantFor(r, left) ==
   /\ Grant(r)
   /\ msgs' = msgs \cup {[type |-> "grant", bal |-> promised[r], from |-> r,
@@ -187,7 +191,8 @@ Discard(b, slot) ==
   /\ UNCHANGED protocolVars
 
 -------------------------------------------------------------------------------
-\* As in Birth.tla, the first members of a child have joined Leader's ballot.
+\* The initial state of a split's child. As in Birth.tla, its first members have
+\* already joined Leader's ballot.
 Forked ==
   LET b == Base(1) + 1
       n == Len(Inherited)

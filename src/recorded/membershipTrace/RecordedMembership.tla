@@ -1,30 +1,29 @@
 --------------------------- MODULE RecordedMembership ---------------------------
 (***************************************************************************)
-(* Membership for recorded runs.  The constants come with each recording.  *)
-(* Six things that Membership leaves out stand here, since a real run    *)
-(* has them:                                                               *)
-(*                                                                         *)
-(* - Nobody leads at the start.                                            *)
-(* - Messages stay: Membership drops one once no receiver's answer to it   *)
-(*   can matter; a real network delivers it all the same.                  *)
-(* - A write is durable later than the step that makes it, and what tells  *)
-(*   others of it waits till then; a crash loses what was not durable, the *)
-(*   entering of an epoch included.  A write on its way to the disk stands *)
-(*   among the messages, as one more kind: so all actions of Membership    *)
-(*   are its own, and carry it along unchanged.                            *)
-(* - A leader gives its ballot up.                                         *)
-(* - What a replica has kept is less than it knows, and what it has dropped *)
-(*   may be there again after a crash.                                     *)
-(* - A leader says again how far its log is chosen: what it knew before it *)
-(*   led, too.  The rest of what it sends again is still there.            *)
+(* Extends Membership so that recorded runs can be checked against it.     *)
+(* Each recording supplies the constants. This module adds six things that *)
+(* Membership omits but real runs contain:                                 *)
+(* - There is no initial leader.                                           *)
+(* - Messages stay in the network. Membership drops a message once no      *)
+(*   response to it can matter, but a real network still delivers it.      *)
+(* - A write becomes durable after the step that makes it, and messages    *)
+(*   that report it wait until then. A crash loses unsynced writes, even   *)
+(*   the entry into a new epoch. Pending writes are stored in msgs as an   *)
+(*   extra message type, so the actions of Membership apply unchanged.     *)
+(* - A leader may relinquish its ballot.                                   *)
+(* - A replica's durable commit index may lag behind its commit index, and *)
+(*   truncated slots may reappear after a crash.                           *)
+(* - A leader may resend its commit index, even one that it learned before *)
+(*   it led. Its other retransmissions are still in msgs anyway.           *)
 (***************************************************************************)
 EXTENDS Membership
 
 CONSTANTS
-  Batch,  \* how many writes one fsync may make durable
-  Known   \* how many slots may be told or found to be kept, or dropped
+  Batch,  \* the maximum number of writes that one fsync makes durable
+  Known   \* the possible slot counts in the actions Told, Kept and Lose
 
-\* What must survive a crash of r; its configuration stands in its log.
+\* The state of r that must survive a crash. The code derives the configuration
+\* from the log.
 Image(r) ==
   [epoch |-> epoch[r], members |-> members[r], opened |-> opened[r],
    promised |-> promised[r], logBallot |-> logBallot[r], log |-> log[r]]
@@ -32,24 +31,25 @@ Image(r) ==
 Writes(r) == {m \in msgs : m.type = "write" /\ m.of = r}
 Oldest(r) == CHOOSE w \in Writes(r) : \A v \in Writes(r) : w.number <= v.number
 
-\* What the disk of r is sure to hold.
+\* The state of r that would survive a crash now.
 Durable(r) == IF Writes(r) = {} THEN Image(r) ELSE Oldest(r).was
 
-\* In place of Holders: the leader counts itself for what its disk holds.
+\* Replaces Holders. The leader counts itself only for slots that it has synced.
 DurableHolders(r, n) ==
   {q \in Replica \ {r} : acked[r][q] >= n}
     \cup {q \in {r} : /\ Durable(r).logBallot = ballot[r]
                       /\ Len(Durable(r).log) >= n}
 
-\* In place of Useful.
+\* Replaces Useful. Only expired lease messages are dropped.
 StillThere(m) == m.type \in {"renew", "grant"} => m.left > 0
 
-\* What tells others of a write; the rest may overtake it.
+\* The message types that report a write, and so must wait for its fsync.
 Telling == {"prepare", "promise", "accepted"}
 
-\* In place of Send, the last conjunct of each action but the clock's: what a
-\* step wrote is on its way to the disk, with what waits for it.  Who answers
-\* without a write has none on its way.
+\* Replaces Send, the last conjunct of every action except Advance. If the step
+\* changed a replica's Image, it queues that write together with the messages
+\* that must wait for it. A replica may reply without writing only if it has no
+\* pending writes.
 SendWhenDurable(sent) ==
   LET writers == {r \in Replica : Image(r)' # Image(r)}
       waiting == {m \in sent : m.type \in Telling}
@@ -63,7 +63,8 @@ SendWhenDurable(sent) ==
       ELSE msgs' = msgs \cup (sent \ waiting) \cup {write(r) : r \in writers}
 
 -------------------------------------------------------------------------------
-\* The oldest n writes of r are durable: what waited for them goes out.
+\* The oldest n writes of r become durable, and the messages that were waiting
+\* for them are sent.
 Persisted(r, n) ==
   /\ alive[r]
   /\ Cardinality(Writes(r)) >= n
@@ -72,7 +73,7 @@ Persisted(r, n) ==
   /\ UNCHANGED <<environmentVars, lin, configVars, keptVars, acceptorVars,
                  leaderVars, commit, grants>>
 
-\* The leader tells again what is chosen.
+\* A candidate or leader resends its commit index.
 Resend(r) ==
   /\ alive[r]
   /\ phase[r] # "follower"
@@ -81,8 +82,8 @@ Resend(r) ==
   /\ UNCHANGED <<environmentVars, lin, configVars, keptVars, acceptorVars,
                  leaderVars, commit, grants>>
 
-\* The leader gives its ballot up for good: Replication says why the leases that
-\* were given to it need not be waited out.
+\* The leader gives up its ballot permanently. Replication shows why its
+\* successor need not wait for the leases granted to that ballot.
 Relinquish(r) ==
   /\ alive[r]
   /\ phase[r] = "leader"
@@ -98,7 +99,7 @@ ReceiveRelinquish(r, b) ==
   /\ UNCHANGED <<msgs, environmentVars, lin, configVars, keptVars, acceptorVars,
                  phase, ballot, votes, barrier, acked, held, commit, grants>>
 
-\* r tells how far it has durably kept what is chosen.
+\* Replica r reports that its durable commit index is at least n.
 Told(r, n) ==
   /\ alive[r]
   /\ n <= commit[r]
@@ -106,8 +107,9 @@ Told(r, n) ==
   /\ UNCHANGED <<msgs, environmentVars, lin, configVars, first, acceptorVars,
                  leaderVars, commit, grants>>
 
-\* Before a crash of r: so much of what it knows is durable, as is found later.
-\* That is what it told at least, unless its epoch is lost with the crash.
+\* Precedes a crash of r, and sets its durable commit index to the value n that
+\* the restart later finds. That is at least what r has reported, unless the
+\* crash also undoes its entry into the current epoch.
 Kept(r, n) ==
   /\ n <= commit[r]
   /\ epoch[r] > 0 /\ Durable(r).epoch = epoch[r] => n >= kept[r]
@@ -115,9 +117,9 @@ Kept(r, n) ==
   /\ UNCHANGED <<msgs, environmentVars, lin, configVars, first, acceptorVars,
                  leaderVars, commit, grants>>
 
-\* After a crash of r: what was not durable is lost.  What was kept stands in
-\* the log that is left, and what came before its epoch is known to be chosen.
-\* That slots were dropped need not have been durable: all but n are there again.
+\* Follows a crash of r, and discards its unsynced writes. The surviving log
+\* must cover the durable commit index, which in turn must cover all earlier
+\* epochs. Truncation need not have been durable, so only n slots stay dropped.
 Lose(r, n) ==
   LET image == Durable(r)
   IN  /\ ~alive[r]
@@ -134,7 +136,7 @@ Lose(r, n) ==
       /\ first' = [first EXCEPT ![r] = n]
       /\ UNCHANGED <<environmentVars, lin, leaderVars, kept, commit, grants>>
 
-\* The first members are in the first epoch, and nobody has led it yet.
+\* The initial members are in the first epoch, which has had no leader yet.
 NobodyLeads ==
   LET least == [r \in Replica |-> IF r \in First THEN Base(1) ELSE 0]
       nothing == [r \in Replica |-> [q \in Replica |-> 0]]
@@ -164,10 +166,10 @@ Step ==
 
 RecordedSpec == NobodyLeads /\ [][Step]_vars
 
-\* Recordings do not name zones; within one zone every change is allowed.
+\* Recordings do not name zones. With a single zone, every change is allowed.
 OneZone == [r \in Replica |-> "zone"]
 
-\* Stand in for what a recording brings.
+\* Placeholders in the cfg for the constants that a recording supplies.
 Nobody == {}
 NoFunction == <<>>
 ===============================================================================

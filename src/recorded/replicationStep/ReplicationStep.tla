@@ -1,28 +1,33 @@
 ---------------------------- MODULE ReplicationStep ----------------------------
 (***************************************************************************)
-(* One step of one replica, as it is taken, held to Replication within its *)
-(* epoch: above all what Membership leaves out, the calls of clients, their *)
-(* conditions and answers, the writes that wait for the disk, and ballots  *)
-(* that are given up.                                                      *)
+(* Checks a single step of one running replica against Replication, within *)
+(* the replica's epoch. This mainly covers what Membership omits: client   *)
+(* calls with their conditions and replies, writes that await an fsync,    *)
+(* and relinquished ballots.                                               *)
 (*                                                                         *)
-(* The world is that of MemberStep: the other members by name alone, slots *)
-(* from where the step begins to matter, ballots by their order.  The keys *)
-(* are the one that a call is about, "k", and all others; "k0" is the write *)
-(* whose value a condition expects.                                        *)
+(* States are abstracted as in MemberStep. The other members are           *)
+(* represented only by their names, slots are renumbered from the first    *)
+(* that the step depends on, and ballots are renumbered by their order.    *)
+(* There are two keys: "k" is the key of the call being checked, and "o"   *)
+(* stands for all others. "k0" is the write whose value a condition        *)
+(* expects.                                                                *)
 (***************************************************************************)
 EXTENDS RecordedReplication, TLC
 
 VARIABLES
-  claim,    \* what the code says it did: the action, and its arguments
-  members   \* those of the epoch
+  claim,    \* the action that the code claims to have taken, and its arguments
+  members   \* the members of the replica's epoch
 
+\* The replica whose step is checked.
 Me == "r"
 Names == {Me, "a", "b", "c", "d"}
 
-\* Whoever leads under an even ballot is the replica itself.
+\* Ballots are renumbered so that the even ones belong to this replica.
 BallotsByNumber == 1 .. 999
 OwnersByNumber == [b \in Ballot |-> IF b % 2 = 0 THEN Me ELSE "a"]
 
+\* Names for calls. OfKey and Others are writes in the log, to "k" and to other
+\* keys. "cas" expects the value of "k0", and "first" expects "k" to be absent.
 NamesMax == 500
 OfKey == {"k" \o ToString(n) : n \in 0 .. NamesMax}
 Others == {"o" \o ToString(n) : n \in 1 .. NamesMax}
@@ -36,13 +41,14 @@ Operations ==
       key |-> IF c \in Others THEN "o" ELSE "k",
       expected |-> IF c = "cas" THEN "k0" ELSE None]]
 
-\* Quorums are those of the members of the epoch.
+\* Replaces IsQuorum, so that quorums are majorities of the epoch's members.
 QuorumOfMembers(S, all) == 2 * Cardinality(S \cap members) > Cardinality(members)
 
-\* Of messages none is forgotten within a step.
+\* Replaces Useful, so that no message is dropped during the step.
 Anything(m) == TRUE
 
-\* What is sent again is what a candidate or leader may say.
+\* A retransmission may contain only messages that match the current state of
+\* the candidate or leader.
 SendAgain(r) ==
   /\ phase[r] # "follower"
   /\ Durable(r).promised >= ballot[r]
@@ -57,6 +63,8 @@ SendAgain(r) ==
   /\ UNCHANGED <<leaderVars, acceptorVars, clientVars, environmentVars, commit,
                  grants, relinquished>>
 
+\* {Me} for the action that the code claims, and otherwise {}, which disables
+\* the other disjuncts of the next-state relation, Taking.
 By(action) == IF claim.action = action THEN {Me} ELSE {}
 
 Taking ==
