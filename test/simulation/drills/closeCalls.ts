@@ -1,7 +1,10 @@
 /**
- * Faults that are aimed at the moments of an election, and of a change of members. Most guards of the protocols decide
- * within the millisecond between two messages, and only if somebody calls just then. What must hold is what always
- * must; and after each close call all nodes get ready again.
+ * Faults that are timed to hit elections and membership changes. Most protocol guards matter only
+ * in the millisecond between two messages, and only if a client sends a request just then, so
+ * random faults rarely test them.
+ *
+ * The usual invariants must hold throughout, and all nodes must become ready again after each
+ * fault.
  */
 import { nodeOf } from '../../../src/services/region/replicaNames.ts';
 import type { Lasting } from '../../../src/services/replica/leaseShares.ts';
@@ -15,35 +18,41 @@ import type { Trigger } from '../traps.ts';
 import { Crowd, group } from './crowd.ts';
 import { goodDay, Ground, perSecond, shortfallOf } from './ground.ts';
 
-/** `turn` is one more for each, and for each seed. */
+/**
+ * `variant` increases by one with each fault and with each seed, so that a fault can alternate
+ * between victims.
+ */
 type CloseCall = (ground: Ground, crowd: Crowd, turn: number) => Promise<void>;
 
 interface Occasion {
   readonly begin: (ground: Ground, crowd: Crowd) => void;
-  /** The messages that it leads to. */
+  /** The types of the messages that the change causes. */
   readonly types: readonly Trigger['type'][];
 }
 
 const occasions: readonly Occasion[] = [
   {
-    begin: ({ region }, crowd) => crowd.change(region.leader),
+    begin: ({ region }, crowd) => crowd.requestNewEpoch(region.leader),
     types: ['change', 'change', 'accepted', 'commit'],
   },
   { begin: (ground) => ground.unseat(), types: ['prepare', 'promise', 'join'] },
-  // It hears of its successor while it still leads.
+  // The muted leader learns of its successor while it still acts as the leader.
   {
     begin: (ground) => ground.befall('mute', ground.region.leader, 2 * ground.leaseUs),
     types: ['promise', 'join'],
   },
-  // Whoever wins has leases to wait out.
+  // After a blackout, the new leader must wait for the old leases to expire.
   { begin: (ground) => ground.befall('blackout', '', 1_000), types: ['join', 'accepted'] },
 ];
 
 const kinds: readonly FaultKind[] = ['powerOff', 'powerOff', 'kill', 'isolate', 'deafen'];
-/** By then most regions with small limits have cut their logs. */
+/** Most regions with small limits have truncated their logs after this time. */
 const cutUs = 3 * perSecond;
 
-/** Until a node has got a message of this type, or `sender` sends one; gives that node and the other end. Undefined: none is sent. */
+/**
+ * Waits until any node receives a message of this type or, if `sender` is given, until that node
+ * sends one. Returns the node and its peer, or undefined if no such message is sent in time.
+ */
 async function moment(
   { region, leaseUs, until }: Ground,
   type: Trigger['type'],
@@ -60,7 +69,10 @@ async function moment(
   return ends;
 }
 
-/** As a message comes all nodes are called, and its receiver or its sender is struck, by turns. */
+/**
+ * When the message arrives, sends requests to all storage nodes and injects a fault into its
+ * receiver or its sender, depending on `variant`.
+ */
 const aimedAt =
   ({ begin }: Occasion, type: Trigger['type']): CloseCall =>
   async (ground, crowd, turn) => {
@@ -70,14 +82,17 @@ const aimedAt =
     const ends = await moment(ground, type);
     if (ends === undefined) return;
     for (const node of storageNodes) crowd.call(node);
-    if (random.chance(0.5)) for (const node of storageNodes) crowd.change(node);
+    if (random.chance(0.5)) for (const node of storageNodes) crowd.requestNewEpoch(node);
     ground.befall(random.pick(kinds), ends[turn % ends.length]!, forUs);
     await ground.pass(forUs);
   };
 
-/** In both directions; gives what heals it, by new links: on the old ones all would come that was held up. */
+/**
+ * Cuts the node's links to `others` in both directions. Returns a function that heals them. Healing
+ * resets the connections, because the old ones would deliver all delayed messages.
+ */
 function part({ region }: Ground, node: string, others: readonly string[]): () => void {
-  region.say(`${node} is parted from ${others.join(', ')}`);
+  region.say(`${node} is partitioned from ${others.join(', ')}`);
   const { network } = region;
   const heals = others.flatMap((other) => [network.cut(node, other), network.cut(other, node)]);
   return () => {
@@ -86,7 +101,10 @@ function part({ region }: Ground, node: string, others: readonly string[]): () =
   };
 }
 
-/** A leader takes writes that nobody hears of, and is back as its successor hands over: its log is the longer, and the worse. */
+/**
+ * A partitioned leader appends writes that reach no follower, and returns just as its successor
+ * steps down. Its log is then the longest, but from an older ballot.
+ */
 const longerLog: CloseCall = async (ground, crowd) => {
   const { region, leaseUs } = ground;
   const old = region.leader;
@@ -95,9 +113,9 @@ const longerLog: CloseCall = async (ground, crowd) => {
   void crowd.write(old, 4);
   const serves = (node: string): boolean =>
     region.machine(node).node?.replicas.get(group)?.serving === true;
-  await ground.reach(() => others.some(serves), 'nobody else leads');
+  await ground.reach(() => others.some(serves), 'no other node becomes the leader');
   heal();
-  // It comes to know its successor, who does not hear its promise.
+  // The old leader learns of its successor, but its promise does not reach the successor.
   await moment(ground, 'prepare');
   const hear = region.network.cut(old, region.leader);
   await ground.pass(leaseUs / 2);
@@ -111,7 +129,10 @@ interface Election {
   readonly slow: string;
 }
 
-/** The nodes of the other copies, in the order in which they stand for election when the leader hands over. */
+/**
+ * The nodes of the storage followers, in the order in which they campaign when the leader steps
+ * down.
+ */
 function nextInLine(region: SimulatedRegion): readonly [string, string] {
   const { leader, config } = region;
   const { storage } = region.machine(leader).node!.replicas.get(group)!.lasting.group;
@@ -119,12 +140,15 @@ function nextInLine(region: SimulatedRegion): readonly [string, string] {
   return nodes.filter((node) => node !== leader) as [string, string];
 }
 
-/** The next in line misses writes, and the first that it hears again is that its leader hands over; until it asks for promises. */
+/**
+ * Makes a lagging follower campaign: the preferred successor misses some writes, and the next
+ * message it receives says that the leader steps down. Returns once it has sent its prepare.
+ */
 async function laggingStands(ground: Ground, crowd: Crowd): Promise<Election> {
   const { region } = ground;
   const { leader, network } = region;
   const [lagging, slow] = nextInLine(region);
-  region.say(`${lagging} does not hear ${leader}`);
+  region.say(`${lagging} receives nothing from ${leader}`);
   const heal = network.cut(leader, lagging);
   await ground.done(crowd.writeAnew(cutSlotsMost), 'a write');
   await ground.pass(2 * region.times.limits.commitMs * 1_000);
@@ -138,7 +162,10 @@ async function laggingStands(ground: Ground, crowd: Crowd): Promise<Election> {
   return { lagging, slow };
 }
 
-/** No sync of a node ends until a new leader has waited out its lease, and logs are cut. */
+/**
+ * Blocks the node's fsyncs until a new leader has waited for the old lease to expire and logs have
+ * been truncated.
+ */
 async function stall(ground: Ground, node: string): Promise<void> {
   const { region, leaseUs } = ground;
   const { state } = region.machine(node);
@@ -148,17 +175,23 @@ async function stall(ground: Ground, node: string): Promise<void> {
   state.isStalled = false;
 }
 
-/** One that lags stands for election, and the promise of one that does not waits for its disk, while logs are cut. */
+/**
+ * A lagging follower campaigns, and the promise of an up-to-date follower waits for a stalled disk
+ * while logs are truncated.
+ */
 const latePromise: CloseCall = async (ground, crowd) => {
   const { slow } = await laggingStands(ground, crowd);
   await stall(ground, slow);
 };
 
-/** The same, and the first request for that promise is on a link that was given up: it comes as the promise leaves. */
+/**
+ * Like `latePromise`, but the first prepare is stuck on an abandoned connection and arrives just as
+ * the promise is sent.
+ */
 const latePrepare: CloseCall = async (ground, crowd) => {
   const { region } = ground;
   const { lagging, slow } = await laggingStands(ground, crowd);
-  region.say(`what ${lagging} has sent to ${slow} is held up`);
+  region.say(`messages from ${lagging} to ${slow} are delayed`);
   const letCome = region.network.strand(lagging, slow);
   await stall(ground, slow);
   await moment(ground, 'promise', slow);
@@ -168,7 +201,10 @@ const latePrepare: CloseCall = async (ground, crowd) => {
 const stateOn = ({ region }: Ground, node: string): Lasting | undefined =>
   region.machine(node).node?.replicas.get(group)?.lasting;
 
-/** Writes, until a follower has dropped the beginning of its epoch: the leader may keep what was copied from it. */
+/**
+ * Writes until a follower has truncated its log past the start of its epoch. It checks followers
+ * because the leader may retain entries that were copied from it.
+ */
 async function cutIntoEpoch(ground: Ground, crowd: Crowd): Promise<void> {
   const isCut = (node: string): boolean => {
     const state = ground.region.machine(node).runs ? stateOn(ground, node) : undefined;
@@ -176,13 +212,14 @@ async function cutIntoEpoch(ground: Ground, crowd: Crowd): Promise<void> {
   };
   await ground.done(crowd.writeAnew(cutSlotsMost), 'a write');
   await ground.until(cutUs, () => storageNodes.some(isCut));
-  // Until that is durable.
+  // Wait until the truncation is durable.
   await ground.pass(10 * goodDay.disk.syncUs);
 }
 
 /**
- * All lose power, one stays away, and the log host takes its place. Logs are cut, and all lose power again before they have
- * written down how far the log host was: that comes back with its folder of before it was a member, and the leader last.
+ * All nodes lose power, one stays down, and the log replica on l1 replaces it. Logs are truncated,
+ * and all nodes lose power again before they have persisted l1's progress. Then l1 returns with its
+ * data directory from before it became a member, and the leader returns last.
  */
 const forgottenEpoch: CloseCall = async (ground, crowd) => {
   const { region, leaseUs } = ground;
@@ -194,12 +231,12 @@ const forgottenEpoch: CloseCall = async (ground, crowd) => {
   const folder = standIn.copy();
   await ground.until(10 * perSecond, () => stateOn(ground, standIn.id)?.epoch !== 0);
   await cutIntoEpoch(ground, crowd);
-  // What the leader alone held beside the log host would be lost, and rightly so.
+  // Let the followers catch up. An entry held only by the leader and l1 would legitimately be lost.
   await ground.atRest();
   const forUs = leaseUs + 2 * perSecond;
   ground.befall('away', region.leader, forUs);
   ground.befall('blackout', '', 1_000);
-  region.say(`${standIn.id} has an older folder`);
+  region.say(`${standIn.id} has an older data directory`);
   standIn.putBack(folder);
   await ground.pass(forUs);
   comeBack();
@@ -213,7 +250,10 @@ const all: readonly CloseCall[] = [
   forgottenEpoch,
 ];
 
-/** Each of them once, on a good day; then the weather is that of the seed again. Gives what is wrong. */
+/**
+ * Runs each targeted fault once under ideal timings, and then restores the seed's timings. Returns
+ * the failure, if any.
+ */
 export function closeCalls(
   region: SimulatedRegion,
   seed: number,
@@ -221,7 +261,7 @@ export function closeCalls(
 ): Promise<string | undefined> {
   const ground = new Ground(region, new SeededRandom(seed, 41), until);
   const crowd = new Crowd(ground);
-  return shortfallOf('after a close call', async () => {
+  return shortfallOf('after a targeted fault', async () => {
     for (const [i, closeCall] of all.entries()) {
       await ground.ready();
       await ground.atRest();

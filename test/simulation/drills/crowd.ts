@@ -1,6 +1,8 @@
 /**
- * Callers of the first group who wait for nobody, each at one node whether it leads or not, and a control plane that
- * asks as rashly. Clients that wait for their last answer are all held up just when a leader is in trouble.
+ * Open-loop clients of group 1, which send requests without waiting for earlier responses. Each is
+ * pinned to one node, whether or not that node leads, and can also send membership changes as a
+ * control plane would. Closed-loop clients would all be blocked exactly when the leader is in
+ * difficulty.
  */
 import type { Configuration } from '../../../src/protocol/membership/state.ts';
 import type { NodeEntry } from '../../../src/services/region/regionConfig.ts';
@@ -14,7 +16,7 @@ import { Shortfall } from './ground.ts';
 import type { Ground } from './ground.ts';
 
 export const group = 1;
-/** No fault of a node's links with other nodes cuts it off. */
+/** A client host, so that faults on the links between nodes do not affect it. */
 const host = clientHosts[0]!;
 const timeoutMs = 100;
 
@@ -39,7 +41,7 @@ export class Crowd {
   readonly #ground: Ground;
   readonly #workload: Workload;
   readonly #callers: ReadonlyMap<string, Caller>;
-  /** Of each epoch that a change was asked for in. */
+  /** The membership change that was requested in each epoch. */
   readonly #asked = new Map<number, Configuration>();
   #keys = 0;
   #key = '';
@@ -61,19 +63,25 @@ export class Crowd {
     this.moveOn();
   }
 
-  /** To another key: an order is soon found of a few calls that nobody answered, and not of many. */
+  /**
+   * Switches to a new key. The linearizability check is fast only if each key has few unanswered
+   * calls.
+   */
   moveOn(): void {
     const { groups } = this.#ground.region.config;
     do this.#key = `crowd ${(this.#keys += 1)}`;
     while (groupOf(this.#key, groups.length) !== group);
   }
 
-  /** Writes, all at once. */
+  /** Sends `count` concurrent writes to the node. */
   write(node: string, count: number): Promise<unknown> {
     return this.#writeBy(this.#callers.get(node)!, count);
   }
 
-  /** The same by a new client, who looks for the leader: the links of the others may have gone with the power. */
+  /**
+   * Sends concurrent writes through a new client, which looks for the leader. The pinned clients
+   * may have lost their connections in a power failure.
+   */
   writeAnew(count: number): Promise<unknown> {
     return this.#ground.withClient((caller) => this.#writeBy(caller, count));
   }
@@ -83,7 +91,7 @@ export class Crowd {
     return Promise.all(Array.from({ length: count }, put));
   }
 
-  /** A write, one whose condition does not hold, and a strong read. */
+  /** Sends the node a write, a write whose condition is false, and a strong read. */
   call(node: string): void {
     const { client } = this.#callers.get(node)!;
     void this.write(node, 1);
@@ -92,10 +100,10 @@ export class Crowd {
   }
 
   /**
-   * The next epoch is asked for, with the members of this one. What was asked for the epoch before comes again ahead of
-   * it, and it comes twice: so it is with two control planes, one of them late.
+   * Requests a new epoch with unchanged members. The request is sent twice, after a replay of the
+   * previous epoch's request, as would happen with two control planes of which one lags.
    */
-  change(node: string): void {
+  requestNewEpoch(node: string): void {
     const state = this.#ground.region.machine(node).node?.replicas.get(group)?.lasting;
     if (state === undefined || state.epoch === 0) return;
     const { members, storage } = state.group;
@@ -111,7 +119,7 @@ export class Crowd {
     return `crowd.${(this.#calls += 1)}`;
   }
 
-  /** What they saw is checked. */
+  /** Stops the clients and checks their history. */
   async leave(): Promise<void> {
     await this.#ground.pass(2 * timeoutMs * 1_000);
     for (const { life } of this.#callers.values()) life.end(true);

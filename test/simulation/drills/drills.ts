@@ -1,6 +1,7 @@
 /**
- * After its storm a region may go through one drill. Faults that are drawn by the hundred seldom come in
- * the one order that a day of an operator has, and the next one mends what the last one has left.
+ * Drills are scripted fault sequences, one of which may follow the random faults of a simulation
+ * run. Random faults rarely occur in the particular order of an operator's procedure, and a later
+ * fault often repairs what an earlier one left broken.
  */
 import type { Until } from '../events.ts';
 import { SeededRandom } from '../seededRandom.ts';
@@ -17,10 +18,13 @@ const drills = Object.entries({
   ...operatorDrills,
   ...mixUpDrills,
 });
-/** Of so many seeds one has a drill. They take turns, so that a few seeds in a row have all of them. */
+/**
+ * One seed in this many runs a drill. The drills rotate, so that a short range of seeds covers all
+ * of them.
+ */
 const drilledEach = 3;
 
-/** Gives what is wrong at the end of the seed's drill, if it has one. */
+/** Runs the seed's drill, if it has one. Returns the failure, if any. */
 export async function drill(
   region: SimulatedRegion,
   seed: number,

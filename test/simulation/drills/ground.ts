@@ -1,6 +1,7 @@
 /**
- * A region that has come through its storm, on a good day: nothing is slow and nothing is lost but by
- * what a drill does. So a drill can ask for more than a storm can, and sooner.
+ * The operations that drills perform on a simulated region. During a drill the timings are ideal:
+ * nothing is slow or lost unless the drill causes it. A drill can therefore check stronger
+ * properties and tighter deadlines than a run with random faults.
  */
 import type { RegionConfig } from '../../../src/services/region/regionConfig.ts';
 import { groupOf } from '../../../src/storage/placement.ts';
@@ -21,10 +22,10 @@ export const goodDay = {
   objects: { answerUs: 5_000, failing: 0 },
 } as const satisfies Partial<RegionTimes>;
 
-/** What a drill asks for does not hold. */
+/** Thrown when an expectation of a drill is not met. */
 export class Shortfall extends Error {}
 
-/** Undefined: all holds that the work asks for. */
+/** Runs `work`, and returns the message of its unmet expectation, or undefined if there is none. */
 export async function shortfallOf(
   when: string,
   work: () => Promise<void>,
@@ -40,16 +41,16 @@ export async function shortfallOf(
 
 export type Drill = (ground: Ground) => Promise<void>;
 
-/** Between two looks at what no event tells. */
+/** The polling interval for conditions that no event signals. */
 const lookUs = 20_000;
-/** For whatever is waited for, unless a drill says otherwise. */
+/** The time limit of every wait, unless a drill gives its own. */
 const usualUs = 20 * perSecond;
 const timeoutMs = 10_000;
 
 export class Ground {
   readonly region: SimulatedRegion;
   readonly random: SeededRandom;
-  /** Nobody has had them before. With so few each group has some. */
+  /** Keys that the random workload does not use. They are enough to cover every group. */
   readonly keys = ['d0', 'd1', 'd2', 'd3', 'd4', 'd5'];
   readonly until: Until;
   #written = 0;
@@ -63,7 +64,7 @@ export class Ground {
     for (const { state } of region.machines.values()) state.times = goodDay.disk;
   }
 
-  /** The good day is over. */
+  /** Restores the timings that the seed chose. */
   leave(): void {
     const { network, objects, machines } = this.region;
     network.times = network.calm;
@@ -75,7 +76,7 @@ export class Ground {
     return this.region.config.leaseMs * 1_000;
   }
 
-  /** One of the first group, which `region.leader` leads. */
+  /** A key in group 1, which `region.leader` leads. */
   get firstKey(): string {
     return this.keys.find((key) => groupOf(key, this.region.config.groups.length) === 1)!;
   }
@@ -84,7 +85,9 @@ export class Ground {
     return this.until(forUs);
   }
 
-  /** Fails with `otherwise` where it is not so in time. */
+  /**
+   * Runs the simulation until the condition is true. Fails with the given message after `withinUs`.
+   */
   async reach(isSo: () => boolean, otherwise: string, withinUs = usualUs): Promise<void> {
     for (let leftUs = withinUs; !isSo(); leftUs -= lookUs) {
       if (leftUs <= 0) throw new Shortfall(`${otherwise} in ${withinUs / perSecond} s`);
@@ -92,25 +95,28 @@ export class Ground {
     }
   }
 
-  /** Lets the world go on until some work is done. */
+  /** Runs the simulation until `work` settles, and returns its result. */
   async done<T>(work: Promise<T>, what: string): Promise<T> {
     let isOver = false;
     void Promise.allSettled([work]).then(() => (isOver = true));
     await this.until(usualUs, () => isOver);
-    if (!isOver) throw new Shortfall(`${what}: no end in ${usualUs / perSecond} s`);
+    if (!isOver) throw new Shortfall(`${what}: did not finish in ${usualUs / perSecond} s`);
     return work.catch((error: unknown) => {
       throw new Shortfall(`${what}: ${String(error)}`);
     });
   }
 
-  /** All nodes say that they are. */
+  /** Waits until all nodes report that they are ready. */
   ready(withinUs?: number): Promise<void> {
     const machines = [...this.region.machines.values()];
-    const isSo = (): boolean => machines.every(({ ready, closing }) => ready && !closing);
+    const isSo = (): boolean => machines.every((each) => each.ready && !each.closing);
     return this.reach(isSo, 'not all nodes are ready', withinUs);
   }
 
-  /** A node takes its disk for slow for a while after it was, and lets others stand first. */
+  /**
+   * Waits until no node considers its disk slow. A node does so for a while after the disk has
+   * recovered, and lets other nodes campaign first.
+   */
   fast(): Promise<void> {
     const machines = [...this.region.machines.values()];
     return this.reach(() => !machines.some(({ node }) => node?.slow), 'a disk stays slow');
@@ -120,22 +126,25 @@ export class Ground {
     const { groups, machines } = this.region;
     const running = () => [...machines.values()].filter(({ runs }) => runs);
     const isSo = (): boolean => groups.every((group) => isAtRest(group, running()));
-    return this.reach(isSo, 'a group does not come to rest', withinUs);
+    return this.reach(isSo, 'a group does not become quiescent', withinUs);
   }
 
-  /** In order, as an operator has it done. */
+  /** Restarts the node gracefully, as an operator would. */
   restart(node: string): void {
-    this.region.say(`${node} is started again`);
+    this.region.say(`${node} is restarted`);
     this.region.close(node);
     this.region.start(node);
   }
 
-  /** The leader's clock is set: it gives up all that it leads, and is there to be elected again. */
+  /**
+   * Forces an election by making the leader's wall clock jump. The leader steps down in all its
+   * groups, and can be elected again.
+   */
   unseat(): void {
     this.region.machine(this.region.leader).clocks.setUs += 10 * perSecond;
   }
 
-  /** One of the storm's faults; gives what ends it. */
+  /** Injects one of the simulator's faults for `forUs`. Returns a function that ends it early. */
   befall(kind: FaultKind, node: string, forUs: number): () => void {
     this.region.say(`${kind} ${node} for ${Math.round(forUs / 1_000)} ms`);
     let end = deeds[kind](this.region, this.random, node, forUs);
@@ -147,7 +156,7 @@ export class Ground {
     return once;
   }
 
-  /** A client for some work, and no longer. */
+  /** Runs `work` with a new client, which is stopped afterwards. */
   async withClient<T>(
     work: (client: SimulatedClient) => Promise<T>,
     config?: RegionConfig,
@@ -156,7 +165,7 @@ export class Ground {
     return work(client).finally(() => client.life.end(true));
   }
 
-  /** Each key gets a value that none had before; gives them. */
+  /** Writes a unique value to each key, and returns the values. */
   write(): Promise<readonly string[]> {
     const values = this.keys.map(() => `drilled ${(this.#written += 1)}`);
     return this.withClient(async ({ client }) => {
@@ -166,7 +175,7 @@ export class Ground {
     });
   }
 
-  /** Strong reads give them. */
+  /** Checks that strong reads of the keys return these values. */
   holds(values: readonly string[]): Promise<void> {
     return this.withClient(async ({ client }) => {
       const gets = this.keys.map((key) => client.get(key));
@@ -176,7 +185,10 @@ export class Ground {
     });
   }
 
-  /** All clients are at one key meanwhile, whose few values come again; their history is checked. */
+  /**
+   * Runs `work` while all clients contend for one key with a few repeating values, and then checks
+   * their history.
+   */
   async amidClients(restUs: number, work: () => Promise<void>): Promise<void> {
     const { region, random } = this;
     const keys = [this.firstKey];

@@ -1,11 +1,17 @@
-/** Drills in which leaders come and go: one trouble at a time, at the worst moment, and nothing after it that would mend it by chance. */
+/**
+ * Drills for leader changes. Each injects one fault at a time, at the worst moment, with no later
+ * fault that could repair the damage by chance.
+ */
 import { hosts, storageNodes } from '../simulatedRegion.ts';
 import { perSecond } from './ground.ts';
 import type { Drill } from './ground.ts';
 
 const electionMessages = ['prepare', 'promise', 'join', 'accepted'] as const;
 
-/** At each message of an election in turn whoever sends it first loses his links, or his power. */
+/**
+ * For each type of election message in turn, the first node that sends it loses its connections or
+ * its power.
+ */
 const brokenElections: Drill = async (ground) => {
   const { region, random, leaseUs } = ground;
   for (const type of electionMessages) {
@@ -22,13 +28,15 @@ const brokenElections: Drill = async (ground) => {
       return region.network.traps.arm({ type, sends: true, node, spring });
     });
     ground.unseat();
-    await ground.reach(() => isSprung, `nobody sends '${type}'`);
+    await ground.reach(() => isSprung, `no node sends '${type}'`);
     await ground.ready();
     await ground.atRest(5 * perSecond);
   }
 };
 
-/** Others take over from a leader that sleeps, and its clients find it before they do. */
+/**
+ * The leader is paused and replaced. When it resumes, clients reach it before the other nodes do.
+ */
 const sleepingLeader: Drill = (ground) =>
   ground.amidClients(ground.leaseUs / 4, async () => {
     const { region, random, leaseUs } = ground;
@@ -40,7 +48,10 @@ const sleepingLeader: Drill = (ground) =>
     }
   });
 
-/** What was sent before a long cut comes as long after it: links have to be made anew. */
+/**
+ * After a long partition, retransmission on the old connections is delayed about as long again, so
+ * the nodes must reconnect.
+ */
 const longCut: Drill = async (ground) => {
   const { region, random } = ground;
   const forUs = random.between(13, 16) * perSecond;

@@ -1,7 +1,10 @@
 /**
- * Drills in which somebody brings together what does not belong together: a config, folders, an archive.
- * Whatever is refused, nothing false is read and no archive is changed. Regions that are begun for that
- * have a world of their own, and the one of the storm stands still meanwhile.
+ * Drills in which an operator combines a config, data directories and an archive that do not belong
+ * together. Requests may be rejected, but no read may return a wrong value and the archive must not
+ * change.
+ *
+ * A drill that starts a second region runs it in a separate simulation, while the original region
+ * is paused.
  */
 import { Unavailable } from '../../../src/services/requests/client.ts';
 import type { RegionConfig } from '../../../src/services/region/regionConfig.ts';
@@ -12,7 +15,7 @@ import { Ground, perSecond, Shortfall } from './ground.ts';
 import type { Drill } from './ground.ts';
 
 interface Inheritance {
-  /** Of all machines; undefined: the region begins. */
+  /** The data directories of all machines. If undefined, the region starts empty. */
   readonly folders?: readonly Folder[];
   readonly groups?: number;
 }
@@ -20,7 +23,7 @@ interface Inheritance {
 const foldersOf = ({ region }: Ground): readonly Folder[] =>
   [...region.machines.values()].map((machine) => machine.copy());
 
-/** Another region of the same name, with a copy of the archive. */
+/** Runs `drill` in a second region that has the same name and a copy of the archive. */
 async function inSuccessor(
   { region: old, random }: Ground,
   { folders = [], groups = old.times.groups }: Inheritance,
@@ -43,13 +46,16 @@ async function inSuccessor(
   }
 }
 
-/** A scrub has all that is chosen archived first. */
+/** Archives all chosen entries by running a scrub, which does that first. */
 async function archiveAll(ground: Ground): Promise<void> {
   const scrubs = new Scrubs(ground.region);
   await ground.done(scrubs.run(), 'a scrub').finally(() => scrubs.end());
 }
 
-/** It serves, and writes further than the archive goes; nothing is added there, and no log is cut for it. */
+/**
+ * Checks that the region serves writes beyond the end of the archive, but neither adds to the
+ * archive nor truncates a log on the strength of it.
+ */
 const keepsOffArchive: Drill = async (ground) => {
   const { objects, machines } = ground.region;
   const before = new Map(objects.all);
@@ -60,17 +66,19 @@ const keepsOffArchive: Drill = async (ground) => {
   for (let round = 0; round < 3; round += 1) await ground.write();
   await ground.pass(8 * perSecond);
   const [changed] = [...objects.all].find(([name, bytes]) => before.get(name) !== bytes) ?? [];
-  if (changed !== undefined) throw new Shortfall(`${changed} is written to another's archive`);
-  if (dropped() > droppedBefore) throw new Shortfall('a log is cut for the archive of another one');
+  if (changed !== undefined) throw new Shortfall(`${changed} is written to the archive of another region`);
+  if (dropped() > droppedBefore) throw new Shortfall('a log is truncated based on the archive of another region');
 };
 
-/** A region is begun anew on the archive of the old one. */
+/** A new, empty region is started on the archive of the old one. */
 const foreignArchive: Drill = async (ground) => {
   await archiveAll(ground);
   await inSuccessor(ground, {}, keepsOffArchive);
 };
 
-/** All folders are brought back from one moment, and the archive knows what came after it. */
+/**
+ * All data directories are restored to one earlier moment, and the archive contains later writes.
+ */
 const newerArchive: Drill = async (ground) => {
   const folders = foldersOf(ground);
   await ground.write();
@@ -78,7 +86,7 @@ const newerArchive: Drill = async (ground) => {
   await inSuccessor(ground, { folders }, keepsOffArchive);
 };
 
-/** Each key is refused, or has its value. */
+/** Checks that a read of each key either fails or returns the expected value. */
 function readsNothingElse(ground: Ground, values: readonly string[], config: RegionConfig) {
   return ground.withClient(async ({ client }) => {
     const gets = ground.keys.map(async (key, i) => {
@@ -92,7 +100,10 @@ function readsNothingElse(ground: Ground, values: readonly string[], config: Reg
   }, config);
 }
 
-/** A client is made for another number of groups; then all nodes are started with that one. */
+/**
+ * A client is configured with the wrong number of groups. Then all nodes are started with that
+ * number too.
+ */
 const otherGroups: Drill = async (ground) => {
   const { times } = ground.region;
   const values = await ground.write();

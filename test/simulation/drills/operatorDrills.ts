@@ -1,4 +1,4 @@
-/** What docs/triad/operating/troubleshooting.md lets an operator do, and what it says that he may count on when things break. */
+/** Drills for the procedures and guarantees in docs/triad/operating/troubleshooting.md. */
 import { nodeHealth } from '../../../src/services/node/status/nodeHealth.ts';
 import { stalledMs } from '../../../src/storage/archive/watchedStore.ts';
 import { segmentEnding } from '../../../src/storage/log/segment.ts';
@@ -9,17 +9,20 @@ import { storageNodes } from '../simulatedRegion.ts';
 import { perSecond, Shortfall } from './ground.ts';
 import type { Drill, Ground } from './ground.ts';
 
-/** A leader that ends in order is followed by another one within this time, whatever the lease is. */
+/**
+ * A leader that shuts down gracefully has a successor within this time, whatever the lease
+ * duration.
+ */
 const handOverUs = 700_000;
-/** So often that most groups of a log are hit. */
+/** Enough bit flips to hit most groups in a log. */
 const flippedTimes = 4;
 
-/** The storage nodes, whoever leads last. */
+/** The storage nodes, with the leader last. */
 function leaderLast({ region: { leader } }: Ground): readonly string[] {
   return [...storageNodes.filter((node) => node !== leader), leader];
 }
 
-/** Ready means that the next one may go: writes hardly pause. */
+/** Restarts each node as soon as all nodes report ready. Writes must pause only briefly. */
 const rollingRestart: Drill = async (ground) => {
   const { events } = ground.region;
   await ground.fast();
@@ -33,7 +36,7 @@ const rollingRestart: Drill = async (ground) => {
   }
 };
 
-/** Each node gets an empty disk as soon as all are ready again. */
+/** Wipes the disk of each node in turn, as soon as all nodes are ready again. */
 const wipedInTurn: Drill = async (ground) => {
   const { region } = ground;
   const values = await ground.write();
@@ -44,7 +47,10 @@ const wipedInTurn: Drill = async (ground) => {
   await ground.holds(values);
 };
 
-/** The leader is cut off when it alone has the old one. */
+/**
+ * Changes the lease duration by a rolling restart. The leader is partitioned while it is the only
+ * node with the old duration.
+ */
 async function changeLease(ground: Ground, leaseMs: number, forUs: number): Promise<void> {
   const { region } = ground;
   const driftMs = Math.ceil(leaseMs * region.times.driftShare);
@@ -60,7 +66,7 @@ async function changeLease(ground: Ground, leaseMs: number, forUs: number): Prom
   }
 }
 
-/** The lease is changed by a rolling restart, and changed back. */
+/** Changes the lease duration, and changes it back. */
 const otherLease: Drill = async (ground) => {
   const { leaseMs } = ground.region.config;
   const otherMs = leaseMs < 1_000 ? leaseMs * 3 : Math.round(leaseMs / 3);
@@ -68,7 +74,10 @@ const otherLease: Drill = async (ground) => {
   for (const each of [otherMs, leaseMs]) await changeLease(ground, each, longerUs);
 };
 
-/** A node's folder is put back as it was a moment ago: the node is found out, and its operator wipes it. */
+/**
+ * Restores a node's data directory from a recent copy. The rollback must be detected, so that the
+ * operator wipes the node.
+ */
 const broughtBack: Drill = async (ground) => {
   const { region, random } = ground;
   const machine = region.machine(random.pick(storageNodes));
@@ -79,11 +88,14 @@ const broughtBack: Drill = async (ground) => {
   region.kill(machine.id);
   machine.putBack(copy);
   region.start(machine.id);
-  await ground.reach(() => machine.disk !== copy.disk, 'an older folder is not found out');
+  await ground.reach(() => machine.disk !== copy.disk, 'an older data directory is not detected');
   await ground.holds(values);
 };
 
-/** The log host is replaced while it is away, and comes back damaged: where it holds nothing it needs no control plane to be ready. */
+/**
+ * The log replica on l1 is replaced while l1 is down, and l1 returns with a damaged log. If it
+ * hosts no replica, it must become ready without a control plane.
+ */
 async function damagedAndReplaced(ground: Ground): Promise<void> {
   const { region, random } = ground;
   const host = region.machine('l1');
@@ -96,19 +108,22 @@ async function damagedAndReplaced(ground: Ground): Promise<void> {
   region.kill(away.id);
   const isMember = (group: number): boolean =>
     (host.node?.replicas.get(group)?.lasting.epoch ?? 0) > 0;
-  await ground.reach(() => region.groups.every(isMember), 'the log host takes no place');
+  await ground.reach(() => region.groups.every(isMember), 'the log replica does not become a member');
   await ground.atRest();
   region.kill(host.id);
   region.start(away.id);
-  await ground.reach(() => away.ready, 'a node does not take its place again');
+  await ground.reach(() => away.ready, 'a restarted node does not rejoin');
   for (const { life } of region.controls) life.stop();
   for (let i = 0; i < flippedTimes; i += 1) damage(host, random, flipped(random), segmentEnding);
   region.start(host.id);
-  await ground.reach(() => host.ready || holds(host), 'a node that holds nothing is not ready');
+  await ground.reach(() => host.ready || holds(host), 'a node without replicas is not ready');
   for (const { life } of region.controls) life.goOn();
 }
 
-/** Bits flip in the log of a storage node, and then in that of the host that has stood in for it. */
+/**
+ * Flips bits in the log of a storage node, and then in the log of the node that replaced it
+ * temporarily.
+ */
 const damagedLogs: Drill = async (ground) => {
   const { region, random } = ground;
   const values = await ground.write();
@@ -122,7 +137,10 @@ const damagedLogs: Drill = async (ground) => {
   await damagedAndReplaced(ground);
 };
 
-/** All copies are found damaged at once, and are not: none may be given up, and a start brings them back. */
+/**
+ * A bug in the running processes makes all replicas look damaged. No replica may be discarded,
+ * and a restart must bring them back.
+ */
 const allMisread: Drill = async (ground) => {
   const { region, keys } = ground;
   const values = await ground.write();
@@ -134,13 +152,13 @@ const allMisread: Drill = async (ground) => {
       return region.clientOn(clientHosts[0]!, 500, { ...region.config, nodes: [node] });
     });
   const reads = readers.flatMap(({ client }) => keys.map((key) => client.eventualGet(key)));
-  await ground.done(Promise.allSettled(reads), 'a read of what is damaged');
+  await ground.done(Promise.allSettled(reads), 'a read of damaged items');
   await ground.pass(2 * perSecond);
   for (const node of storageNodes) ground.restart(node);
   await ground.holds(values);
 };
 
-/** One disk after the other runs full: what is there can still be read. */
+/** The disks fill up one after another. Existing items must stay readable. */
 const fullDisks: Drill = async (ground) => {
   const { random } = ground;
   const values = await ground.write();
@@ -159,7 +177,7 @@ const fullDisks: Drill = async (ground) => {
   for (const end of ends) end();
 };
 
-/** An archive that neither answers nor fails is told to whoever asks a node, and holds up no write. */
+/** An archive that hangs must be reported in a node's health status, and must not block writes. */
 const silentArchive: Drill = async (ground) => {
   const { objects, machines } = ground.region;
   objects.isSilent = true;
@@ -170,7 +188,7 @@ const silentArchive: Drill = async (ground) => {
       return reasons.some((reason) => reason.includes('archiving has stalled'));
     });
   await ground.pass(stalledMs * 1_000);
-  await ground.reach(isTold, 'a silent archive is not told');
+  await ground.reach(isTold, 'a hanging archive is not reported');
 };
 
 export const operatorDrills = {

@@ -1,14 +1,20 @@
-/** Drills in which requests come late, or twice: what their clients were told stays true. */
+/**
+ * Drills in which requests arrive late or twice. The outcome that a client has seen must remain
+ * true.
+ */
 import type { Client } from '../../../src/services/requests/client.ts';
 import { clientHosts } from '../faults.ts';
 import { storageNodes } from '../simulatedRegion.ts';
 import { perSecond, Shortfall } from './ground.ts';
 import type { Drill, Ground } from './ground.ts';
 
-/** Beside the one that a ground has for itself. */
+/** The client hosts, except the one that the drill context uses. */
 const otherHosts = clientHosts.slice(1);
 
-/** It has its links, and knows the clocks of the nodes: its requests leave at once. */
+/**
+ * Creates a client that is already connected and knows the nodes' clocks, so that it sends requests
+ * without delay.
+ */
 async function warmClient(ground: Ground, host: string, timeoutMs: number): Promise<Client> {
   const { client } = ground.region.clientOn(host, timeoutMs);
   await ground.done(client.put(ground.firstKey, host, { timeoutMs: 10_000 }), 'a write');
@@ -16,8 +22,9 @@ async function warmClient(ground: Ground, host: string, timeoutMs: number): Prom
 }
 
 /**
- * Requests are held up on their way to a node, which may lead by the time that they come, or again. Each
- * has a condition that does not hold, until its caller has been told so.
+ * Conditional writes are delayed on their way to a node, which may have become the leader by the
+ * time they arrive. Each condition is made true only after the client has seen it fail, so a late
+ * duplicate would wrongly succeed.
  */
 const heldUpRequests: Drill = (ground) =>
   ground.withClient(async ({ client: other }) => {
@@ -45,10 +52,13 @@ const heldUpRequests: Drill = (ground) =>
     const read = await ground.done(Promise.all(refused.map((key) => other.get(key))), 'a read');
     const key = refused[read.indexOf('late')];
     if (key !== undefined)
-      throw new Shortfall(`'${key}' is written after its caller was told false`);
+      throw new Shortfall(`'${key}' is written after its condition was reported as failed`);
   });
 
-/** A request comes seconds after its client has stopped waiting, to a leader that has led all the while. */
+/**
+ * A request arrives seconds after its client has timed out, at a leader that has not changed in the
+ * meantime.
+ */
 const outdatedRequest: Drill = async (ground) => {
   const { region, firstKey } = ground;
   const client = await warmClient(ground, otherHosts[0]!, 1_000);
@@ -61,7 +71,10 @@ const outdatedRequest: Drill = async (ground) => {
   await ground.holds(values);
 };
 
-/** An answer is lost, and its client asks again after more writes of others than some regions remember. */
+/**
+ * A response is lost, and the client retries after more writes by other clients than a small
+ * deduplication table holds.
+ */
 const lostAnswer: Drill = async (ground) => {
   const { region, firstKey } = ground;
   const client = await warmClient(ground, otherHosts[0]!, 10_000);
