@@ -1,4 +1,7 @@
-/** What leaves after a time, where the clock of an endpoint is ahead, or something else cannot leave. */
+/**
+ * Removal of expired stream records, backups and jobs, when an endpoint's clock is ahead or one
+ * removal fails.
+ */
 import { expect, it, vi } from 'vitest';
 import { removeAged } from '../../../src/api/maintenance/ageing.ts';
 import { addKept, listKept } from '../../../src/api/stream/keptStreams.ts';
@@ -13,7 +16,10 @@ import { StreamReader } from '../streamReader.ts';
 
 const dayMs = 86_400_000;
 
-/** One endpoint is left, and begins again: it trims at once. Its region has the right time. */
+/**
+ * Kills both endpoints and restarts the first, which trims streams as soon as it starts. Its clock
+ * is `aheadMs` ahead, while the region's time is correct.
+ */
 function restart({ first, second, region }: Calm, aheadMs: number) {
   const regionMs = vi.fn<() => Promise<number>>();
   second.kill();
@@ -23,11 +29,11 @@ function restart({ first, second, region }: Calm, aheadMs: number) {
   first.start();
   return {
     regionMs,
-    objects: () => [...region.objects.all.keys()].filter((name) => name.startsWith('table-')),
+    tableObjects: () => [...region.objects.all.keys()].filter((name) => name.startsWith('table-')),
   };
 }
 
-it('trims no stream, live or ended, by a clock that is ahead of the region', () =>
+it('does not trim an enabled or disabled stream when the endpoint clock is ahead of the region', () =>
   inCalmRegion(async (calm) => {
     const { ask } = await recoverableBank(calm);
     const StreamArn = streamIn(await ask('DescribeTable', { TableName }));
@@ -50,7 +56,7 @@ it('trims no stream, live or ended, by a clock that is ahead of the region', () 
     expect(await recordsLeft()).toBe(20);
   }));
 
-it('keeps what a deleted table left, its jobs and their tokens until the region agrees', () =>
+it('keeps the objects, jobs and client tokens of a deleted table until they expire by the region time', () =>
   inCalmRegion(async (calm) => {
     const { ask, until } = await recoverableBank(calm);
     const exportOf = { TableArn: arnOf(TableName), S3Bucket: 'files', ClientToken: 'once' };
@@ -58,9 +64,9 @@ it('keeps what a deleted table left, its jobs and their tokens until the region 
     const { ExportArn } = ExportDescription as { ExportArn: string };
     await ask('DeleteTable', { TableName });
     await until('DescribeTable', { TableName }, 'ResourceNotFound');
-    const { regionMs, objects } = restart(calm, 0);
+    const { regionMs, tableObjects } = restart(calm, 0);
     const { first } = calm;
-    const before = objects();
+    const before = tableObjects();
     await removeAged(first.context);
     expect(regionMs).not.toHaveBeenCalled();
 
@@ -71,14 +77,14 @@ it('keeps what a deleted table left, its jobs and their tokens until the region 
     const failed = vi.spyOn(first.context, 'failed').mockReturnValue();
     regionMs.mockRejectedValue(new Error('nobody answers'));
     await removeAged(first.context);
-    expect([objects(), failed.mock.calls.length]).toEqual([before, 3]);
+    expect([tableObjects(), failed.mock.calls.length]).toEqual([before, 3]);
 
     regionMs.mockResolvedValue(first.context.nowMs());
     await removeAged(first.context);
-    expect(objects()).toEqual([]);
+    expect(tableObjects()).toEqual([]);
   }));
 
-it('trims the other groups of a table while one is away', () =>
+it('trims the other groups of a table while one group is unavailable', () =>
   inCalmRegion(async (calm) => {
     await recoverableBank(calm);
     const { regionMs } = restart(calm, 2 * dayMs);
@@ -96,7 +102,7 @@ it('trims the other groups of a table while one is away', () =>
     expect(await Promise.all(left)).toEqual([[expect.anything()], []]);
   }));
 
-it('removes the streams of deleted tables beyond one that cannot be removed', () =>
+it('removes the streams of other deleted tables when one removal fails', () =>
   inCalmRegion(async (calm) => {
     await recoverableBank(calm);
     const { context } = calm.first;

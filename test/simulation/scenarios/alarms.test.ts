@@ -1,4 +1,7 @@
-/** Alarms in the simulated world: who is told of what, how soon, and that nobody is woken for nothing. */
+/**
+ * Availability alarms in a simulated region: which alarms fire, how soon, and that there are no
+ * false alarms.
+ */
 import { execa } from 'execa';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -18,7 +21,7 @@ const isLong = process.env['BISIM_LONG'] === '1';
 const named = ({ raised }: WatchedRegion): readonly string[] =>
   raised.map(({ rule, subject, kind = '' }) => `${rule} ${subject} ${kind}`.trim()).sort();
 
-/** Until the first alarm of a rule, in seconds; it must come within one window. */
+/** Returns the seconds until the rule's first alarm, which must fire within one window. */
 async function secondsUntil(rule: string, watch: WatchedRegion, calm: Calm): Promise<number> {
   const beganMs = watch.nowMs;
   const found = () => watch.raised.find((alarm) => alarm.rule === rule && alarm.sinceMs >= beganMs);
@@ -33,7 +36,7 @@ describe('an alarm', () => {
   it('is raised within one window for an error that no endpoint sees', async () => {
     await inCalmRegion(async (calm) => {
       const watch = await watched(calm);
-      // A full window of good requests is what hides an error longest.
+      // A full window of successful requests masks errors for the longest time.
       await calm.seconds(isLong ? windowMs / 1_000 : 10);
       watch.loses = (from) => ['z2', customer].includes(from) && watch.random.chance(0.2);
       await Promise.all(['canary', 'clients'].map((rule) => secondsUntil(rule, watch, calm)));
@@ -44,7 +47,7 @@ describe('an alarm', () => {
     });
   });
 
-  it('is raised for a canary that falls silent, and by all for a region that does not serve', async () => {
+  it('is raised for a silent canary, and by every rule for a region that is down', async () => {
     await inCalmRegion(async (calm) => {
       const watch = await watched(calm);
       await calm.seconds(10);
@@ -57,11 +60,11 @@ describe('an alarm', () => {
     });
   });
 
-  it("is not raised by failovers, throttling and clients' faults", async () => {
+  it('is not raised by failovers, throttling or client errors', async () => {
     expectQuiet(await usualTrouble({ seed: 1, minutes: 2, restSeconds: () => 30 }));
   });
 
-  it.runIf(isLong)('is not raised in a day of them', { timeout: 7_200_000 }, async () => {
+  it.runIf(isLong)('is not raised in a whole day of failovers, throttling and client errors', { timeout: 7_200_000 }, async () => {
     const day = join(import.meta.dirname, '../../../dist/test/simulation/usualDay.js');
     let seconds = 0;
     for await (const line of execa(process.execPath, [day])) {
@@ -74,7 +77,7 @@ describe('an alarm', () => {
   });
 });
 
-/** Nobody was woken, although there was enough to judge by. */
+/** Checks that no alarm fired, although there was enough traffic to evaluate the rules. */
 function expectQuiet({ raised, answers, fewestCounted }: Outcome): void {
   expect(raised).toEqual([]);
   const own = ['Validation', 'ResourceNotFound', 'ConditionalCheckFailed'];

@@ -1,4 +1,7 @@
-/** What goes on for tables while one group has no leader, or the control plane does nothing. */
+/**
+ * Table operations that continue while one group has no leader or the control plane makes no
+ * progress.
+ */
 import { afterEach, expect, it, vi } from 'vitest';
 import { entryKey, marksRange } from '../../../src/api/indexes/indexing.ts';
 import { keyOfItem } from '../../../src/api/table/itemKeys.ts';
@@ -21,7 +24,7 @@ const plain = (name: string): object => ({
   KeySchema: [{ AttributeName: 'k', KeyType: 'HASH' }],
 });
 
-/** It has the indexes `by-g` and `by-h`. */
+/** Creates a table with the global indexes `by-g` and `by-h`. */
 async function indexedTable({ endpoints, first, seconds }: Calm): Promise<Table> {
   await endpoints.insist('CreateTable', {
     ...plain(TableName),
@@ -40,7 +43,7 @@ async function indexedTable({ endpoints, first, seconds }: Calm): Promise<Table>
   return table;
 }
 
-/** Until what this gives is called, whoever asks that group waits in vain. */
+/** Makes requests to the group time out, until the returned function is called. */
 function takeAway({ seconds }: Calm, away: number): () => void {
   const { ask } = Client.prototype;
   const spy = vi.spyOn(Client.prototype, 'ask');
@@ -52,7 +55,10 @@ function takeAway({ seconds }: Calm, away: number): () => void {
   return () => spy.mockRestore();
 }
 
-/** Values of an attribute with which the item, or its entry in the index by that, stands in a group. */
+/**
+ * Returns values of the attribute that place an item, or its entry in the index on that attribute,
+ * in the given group.
+ */
 function valuesIn({ first }: Calm, table: Table, name: string, group: number): readonly string[] {
   const index = table.global!.find(({ partition }) => partition.name === name);
   return Array.from({ length: 200 }, (_, i) => `v${i}`).filter((value) => {
@@ -77,7 +83,7 @@ async function countBy({ endpoints }: Calm, name: string, S: string | undefined)
   return page['Count'];
 }
 
-it('feeds all entries but those of the group that is away, and these once it is back', () =>
+it('propagates index entries to available groups, and the rest once their group is back', () =>
   inCalmRegion(async (calm) => {
     const table = await indexedTable(calm);
     const { items, feed, nowMs } = calm.first.context;
@@ -89,7 +95,7 @@ it('feeds all entries but those of the group that is away, and these once it is 
       valuesIn(calm, table, 'h', there),
     ];
     const bringBack = takeAway(calm, away);
-    // More than are taken at once.
+    // More items than fit in one batch.
     await Promise.all(keys.slice(0, 60).map((k) => put(calm, { k, g: gAway, h: hThere })));
     await calm.seconds(8);
     await put(calm, { k: last, g: gThere });
@@ -103,20 +109,20 @@ it('feeds all entries but those of the group that is away, and these once it is 
     expect([(await items.range(marks)).items, feed.lagMs(nowMs())]).toEqual([[], 0]);
   }));
 
-it.for(['runs', 'begins'])(
-  'feeds by an endpoint that %s while a group of the config is away',
+it.for(['runs', 'starts'])(
+  'propagates index entries from an endpoint that %s while a statically configured group is unavailable',
   (how) =>
     inCalmRegion(async (calm) => {
       await indexedTable(calm);
       calm.second.kill();
-      if (how === 'begins') {
+      if (how === 'starts') {
         calm.first.kill();
         calm.first.start();
-        // Where the metadata are is all that it needs of the config's groups.
-        const away = vi.spyOn(calm.first.context.tables, 'all');
-        away.mockRejectedValue(new Unavailable('away'));
+        // The endpoint needs the statically configured groups only to locate the metadata.
+        const listTables = vi.spyOn(calm.first.context.tables, 'all');
+        listTables.mockRejectedValue(new Unavailable('away'));
         await calm.first.context.tables.get(TableName);
-        away.mockRestore();
+        listTables.mockRestore();
       }
       takeAway(calm, configGroup);
       await calm.seconds(8);
@@ -126,7 +132,7 @@ it.for(['runs', 'begins'])(
     }),
 );
 
-it('removes a table behind four whose groups cannot be dropped', () =>
+it('deletes a table that is queued behind four whose groups cannot be dropped', () =>
   inCalmRegion(async ({ endpoints, first, seconds }) => {
     const { tables } = first.context;
     const names = ['aaa', 'bbb', 'ccc', 'ddd', 'last'];
@@ -136,13 +142,13 @@ it('removes a table behind four whose groups cannot be dropped', () =>
     vi.spyOn(TableGroups.prototype, 'drop').mockImplementation(function (this: TableGroups, asked) {
       return asked === id ? drop.call(this, id) : Promise.resolve(false);
     });
-    // As an endpoint leaves them that has ended.
+    // This is the state that a crashed endpoint leaves behind.
     for (const name of names) await tables.update(name, (now) => ({ ...now, status: 'DELETING' }));
     await seconds(8);
     expect((await tables.readAll()).map(({ name }) => name)).toEqual(names.slice(0, -1));
   }));
 
-it('waits once in a batch of statements for a table that is not made', () =>
+it('waits only once in a batch of statements for a table that is still being created', () =>
   inCalmRegion(async ({ endpoints, first }) => {
     vi.spyOn(TableGroups.prototype, 'made').mockResolvedValue(undefined);
     await endpoints.insist('CreateTable', plain('slow'));

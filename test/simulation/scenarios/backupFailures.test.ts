@@ -1,4 +1,7 @@
-/** Backups of tables where objects are damaged, removals are interrupted, and tables are not whole yet. */
+/**
+ * Table backups with damaged objects, interrupted deletions, and tables that are still being
+ * restored.
+ */
 import { expect, it, vi } from 'vitest';
 import { removeAged } from '../../../src/api/maintenance/ageing.ts';
 import { bankTable as TableName } from '../bankCalls.ts';
@@ -12,7 +15,7 @@ const idOf = ({ BackupArn }: { readonly BackupArn: string }): string =>
 const objectsOf = ({ region }: Calm, text: string): readonly string[] =>
   [...region.objects.all.keys()].filter((name) => name.includes(text));
 
-it('has no point-in-time recovery of a table until it is filled', () =>
+it('refuses to enable point-in-time recovery until a restored table is filled', () =>
   inCalmRegion(async (calm) => {
     const { ask, scan } = await recoverableBank(calm);
     await ask('RestoreTableToPointInTime', {
@@ -30,7 +33,7 @@ it('has no point-in-time recovery of a table until it is filled', () =>
     expect((await enable()).error).toBeUndefined();
   }));
 
-it('lists and expires other backups beside a damaged one, which can be deleted', () =>
+it('lists and expires other backups despite a damaged one, which can still be deleted', () =>
   inCalmRegion(async (calm) => {
     const { ask, until, backUp } = await recoverableBank(calm);
     const damaged = await backUp();
@@ -52,7 +55,7 @@ it('lists and expires other backups beside a damaged one, which can be deleted',
     expect(objectsOf(calm, 'table-backup')).toEqual([]);
   }));
 
-it('removes the parts that an interrupted deletion has left, and none of a backup that is being made', () =>
+it('removes the parts left by an interrupted deletion, but not those of a backup in progress', () =>
   inCalmRegion(async (calm) => {
     const { ask, until, scan, backUp } = await recoverableBank(calm);
     calm.second.kill();
@@ -64,7 +67,7 @@ it('removes the parts that an interrupted deletion has left, and none of a backu
     await expect(backups.remove(idOf(deleted))).rejects.toThrow('interrupted');
     const list = backups.list.bind(backups);
     vi.spyOn(backups, 'list').mockImplementationOnce(async (backup) => {
-      // As the endpoint of another region does that was given the same archive.
+      // Simulates an endpoint of another region that was configured with the same archive.
       const none = vi.spyOn(context.tables, 'readAll').mockResolvedValue([]);
       await removeAged(context);
       none.mockRestore();

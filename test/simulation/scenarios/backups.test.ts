@@ -1,4 +1,7 @@
-/** Backups and restores of tables that are written to, split and deleted. With BISIM_LONG=1 to 200 seconds. */
+/**
+ * Backups and restores of tables that are being written, split and deleted. With BISIM_LONG=1, the
+ * first test restores to 200 points in time.
+ */
 import { expect, it, vi } from 'vitest';
 import { removeAged } from '../../../src/api/maintenance/ageing.ts';
 import { placeAfter } from '../../../src/storage/placement.ts';
@@ -12,7 +15,7 @@ import { WrittenHistory } from '../writtenHistory.ts';
 const restores = process.env['BISIM_LONG'] === '1' ? 200 : 8;
 
 it(
-  'brings a table back to any second at which it was written, though its groups split',
+  'restores a table to any second during which it was written, across splits',
   { timeout: 1_800_000 },
   () =>
     inCalmRegion(async (calm) => {
@@ -39,7 +42,7 @@ it(
         });
         const items = await scan(`then${i}`);
         expect(history.wrongAt(atMs, items), `at ${atMs}`).toEqual([]);
-        // The history is close enough to tell this second from its neighbours.
+        // Check that the history is precise enough to distinguish this time from nearby ones.
         for (const offMs of [-2_000, 2_000])
           expect(history.wrongAt(atMs + offMs, items)).not.toEqual([]);
         await ask('DeleteTable', { TableName: `then${i}` });
@@ -47,7 +50,7 @@ it(
     }),
 );
 
-it('makes the backup of a table that is deleted meanwhile, by endpoints that are killed meanwhile', () =>
+it('completes a backup while its table is deleted and the endpoints are killed', () =>
   inCalmRegion(async (calm) => {
     const { ask, until, scan, backUp } = await recoverableBank(calm);
     const items = await scan(TableName);
@@ -114,7 +117,7 @@ it('keeps a system backup of a deleted table for 35 days', () =>
     expect(kept()).toEqual([]);
   }));
 
-it('ends a deletion whose groups an earlier version has dropped', () =>
+it('finishes a deletion whose groups an earlier version has already dropped', () =>
   inCalmRegion(async (calm) => {
     const { until } = await recoverableBank(calm);
     const { tables, groups } = calm.first.context;
@@ -127,7 +130,7 @@ it('ends a deletion whose groups an earlier version has dropped', () =>
     await until('ListTables', {}, '[]');
   }));
 
-it('serves nothing of a backup that is damaged', () =>
+it('serves no data from a damaged backup', () =>
   inCalmRegion(async (calm) => {
     const { ask, until, backUp } = await recoverableBank(calm);
     const warned: unknown[] = [];
@@ -152,7 +155,7 @@ async function withoutArchive(
 }
 
 it.each(['n1', 'n2', 'n3', 1, 0.2, 0.3])(
-  'knows when writes were made that waited to be archived as %s failed',
+  'knows the times of writes that were waiting to be archived during a failure (%s)',
   (failing) =>
     inCalmRegion(async (calm) => {
       const { ask, scan } = await recoverableBank(calm);
@@ -174,7 +177,7 @@ it.each(['n1', 'n2', 'n3', 1, 0.2, 0.3])(
     }),
 );
 
-it('refuses a time at which the archive had missed a split', () =>
+it('refuses to restore to a time at which the archive had missed a split', () =>
   inCalmRegion(async (calm) => {
     await recoverableBank(calm);
     const RestoreDateTime = calm.first.context.nowMs() / 1_000 + 10;
@@ -186,7 +189,7 @@ it('refuses a time at which the archive had missed a split', () =>
     );
   }));
 
-it('refuses a restore whose source is deleted just before its target is made', () =>
+it('refuses a restore whose source is deleted just before its target is created', () =>
   inCalmRegion(async (calm) => {
     const { until } = await recoverableBank(calm);
     const { tables } = calm.first.context;
@@ -205,7 +208,7 @@ it('refuses a restore whose source is deleted just before its target is made', (
     await until('ListTables', {}, '[]');
   }));
 
-it('refuses times that a table has not had, a name that is taken, and a path for a backup', () =>
+it('refuses invalid restore times, an existing target name, and a backup ARN that contains a path', () =>
   inCalmRegion(async (calm) => {
     const { ask } = await recoverableBank(calm);
     const now = calm.first.context.nowMs() / 1_000;

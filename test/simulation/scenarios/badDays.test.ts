@@ -1,7 +1,8 @@
 /**
- * One kind of fault at a time, again and again, with the time that a region may take for it: the storm mixes
- * them, and can ask for no such bounds. One round of each runs here, or BISIM_ROUNDS; hundreds or thousands
- * with BISIM_LONG=1.
+ * Injects one kind of fault repeatedly, and checks how long the region takes to recover. Random
+ * simulation runs mix faults, and so cannot check such bounds.
+ *
+ * Each test runs one round, or BISIM_ROUNDS rounds, or hundreds to thousands with BISIM_LONG=1.
  */
 import { describe, expect, it } from 'vitest';
 import { groupOf } from '../../../src/storage/placement.ts';
@@ -31,7 +32,7 @@ function p99(times: readonly number[]): number {
 const followersOf = (leader: string): readonly string[] =>
   storageNodes.filter((node) => node !== leader);
 
-/** The longest pause of writes in so long a time. */
+/** Returns the longest pause in writes during the next `forMs`. */
 async function slowestMs(day: BadDay, forMs: number): Promise<number> {
   const times: number[] = [];
   for (const untilMs = day.nowMs + forMs; day.nowMs < untilMs;) {
@@ -41,13 +42,13 @@ async function slowestMs(day: BadDay, forMs: number): Promise<number> {
   return Math.max(...times);
 }
 
-describe('with the usual lease writes go on within a lease and a second', { timeout }, () => {
+describe('with the default lease, writes resume within the lease plus one second', { timeout }, () => {
   const usualMs = 2_000;
   const ofProcesses = ['powerOff', 'kill', 'close', 'stop', 'suspend', 'setClock'] as const;
   const ofLinks = ['isolate', 'unplug', 'mute', 'deafen', 'part', 'unseen', 'reset'] as const;
   const ofDisks = ['slowDisk', 'fullDisk', 'failingDisk', 'failedSync'] as const;
 
-  it.each([...ofProcesses, ...ofLinks, ...ofDisks])('in %s, and when it ends', async (kind) => {
+  it.each([...ofProcesses, ...ofLinks, ...ofDisks])('during and after the fault %s', async (kind) => {
     const harm = (day: BadDay, round: number): Promise<number> => {
       const { leader } = day.region;
       const node = round % 4 === 3 ? day.random.pick(followersOf(leader)) : leader;
@@ -63,8 +64,8 @@ describe('with the usual lease writes go on within a lease and a second', { time
 describe('a kill', { timeout }, () => {
   it.each([
     ['of the leader', ({ region }: BadDay) => [region.leader]],
-    ['of all', ({ region }: BadDay) => region.hosts],
-  ])('%s loses nothing, and writes go on within two seconds', async (_, whom) => {
+    ['of all nodes', ({ region }: BadDay) => region.hosts],
+  ])('%s loses nothing, and writes resume within two seconds', async (_, whom) => {
     const times = await badDays(rounds(2_500), (day) => {
       for (const node of whom(day)) day.ground.befall('kill', node, day.random.below(leaseUs / 2));
       return day.pauseMs();
@@ -73,7 +74,10 @@ describe('a kill', { timeout }, () => {
   });
 });
 
-/** Clients find it before the other nodes do, which would tell it that it leads no more. */
+/**
+ * Sends requests to a paused leader, and resumes it while it is partitioned from the other nodes,
+ * which would otherwise tell it that it has been replaced. Returns the outcomes.
+ */
 async function askedAsItWakes(day: BadDay, leader: string, wake: () => void): Promise<unknown> {
   const heal = day.ground.befall('isolate', leader, hourUs);
   const asked = day.askAlone(leader);
@@ -84,7 +88,7 @@ async function askedAsItWakes(day: BadDay, leader: string, wake: () => void): Pr
   return outcomes;
 }
 
-it('a leader that was stopped beyond its lease answers nothing by it', { timeout }, async () => {
+it('a leader that was paused for longer than its lease serves no request under that lease', { timeout }, async () => {
   await badDays(rounds(500), async (day) => {
     const { leader } = day.region;
     const wake = day.ground.befall('stop', leader, hourUs);
@@ -93,15 +97,15 @@ it('a leader that was stopped beyond its lease answers nothing by it', { timeout
   });
 });
 
-describe('a cut', { timeout }, () => {
+describe('a partition', { timeout }, () => {
   it.each([
-    ['all around the leader', 'isolate', leaseMs],
-    ['of what the leader sends', 'mute', leaseMs],
-    ['of what the leader receives', 'deafen', leaseMs],
-    // Its links must last until it has given up.
-    ['of what the leader receives, with the usual lease,', 'deafen', 2_000],
-    ['of what the leader receives, with a long lease,', 'deafen', 5_000],
-  ] as const)('%s has the others serve, and it refuse', async (_, kind, lease) => {
+    ['that isolates the leader', 'isolate', leaseMs],
+    ['that drops messages from the leader', 'mute', leaseMs],
+    ['that drops messages to the leader', 'deafen', leaseMs],
+    // The leader's connections must stay open until it has stepped down.
+    ['that drops messages to the leader, with the default lease,', 'deafen', 2_000],
+    ['that drops messages to the leader, with a long lease,', 'deafen', 5_000],
+  ] as const)('%s makes the other nodes serve and the old leader reject requests', async (_, kind, lease) => {
     const cut = async (day: BadDay): Promise<number> => {
       const { leader } = day.region;
       const heal = day.ground.befall(kind, leader, hourUs);
@@ -114,9 +118,9 @@ describe('a cut', { timeout }, () => {
     expect(p99(times)).toBeLessThanOrEqual(lease + 1_000);
   });
 
-  it('that is too short for links to be given up leaves its node not ready', async () => {
+  it('that is too short to close connections still makes the isolated node not ready', async () => {
     await badDays(1, async ({ region, ground }) => {
-      // By now all have answered on their links.
+      // Wait until every node has responded on its connections.
       await ground.pass(leaseUs);
       const { leader } = region;
       ground.befall('isolate', leader, 1.9 * leaseUs);
@@ -126,7 +130,7 @@ describe('a cut', { timeout }, () => {
     });
   });
 
-  it('between the leader and one other, which the third bridges, leaves writes going on', async () => {
+  it('between the leader and one follower, which both reach the third node, does not stop writes', async () => {
     const times = await badDays(rounds(200), async (day) => {
       const { leader, network } = day.region;
       const other = day.random.pick(followersOf(leader));
@@ -138,7 +142,7 @@ describe('a cut', { timeout }, () => {
     expect(p99(times)).toBeLessThanOrEqual(failoverMs);
   });
 
-  it('that comes and goes holds no write up for longer than one that stays', async () => {
+  it('that flaps delays writes no longer than a permanent one', async () => {
     const times = await badDays(rounds(200), async (day) => {
       const { region, random } = day;
       const { leader } = region;
@@ -154,7 +158,7 @@ describe('a cut', { timeout }, () => {
   });
 });
 
-it('a stall of all disks is over for writes within a lease and a second', { timeout }, async () => {
+it('writes resume within the lease plus one second after all disks have stalled', { timeout }, async () => {
   const times = await badDays(rounds(200), async (day) => {
     const { region, ground, random } = day;
     const stallUs = random.between(4 * leaseUs, 8 * leaseUs);
@@ -168,7 +172,7 @@ it('a stall of all disks is over for writes within a lease and a second', { time
   expect(p99(times)).toBeLessThanOrEqual(failoverMs);
 });
 
-describe('a leader that is cut off', { timeout }, () => {
+describe('a partitioned leader', { timeout }, () => {
   type Change = (day: BadDay, leader: string, rate: number) => () => void;
   const paced =
     (of: (rate: number) => { rate: number; wallRate: number }): Change =>
@@ -186,10 +190,10 @@ describe('a leader that is cut off', { timeout }, () => {
     };
 
   it.each([
-    ['time of day is set an hour ahead', set(hourUs)],
-    ['time of day is set an hour back', set(-hourUs)],
-    ['time of day runs at 0.5 to 2 times the pace', paced((wallRate) => ({ rate: 1, wallRate }))],
-    ['clock of leases runs at 0.5 to 2 times the pace', paced((rate) => ({ rate, wallRate: 1 }))],
+    ['wall clock is set an hour ahead', set(hourUs)],
+    ['wall clock is set an hour back', set(-hourUs)],
+    ['wall clock runs at 0.5 to 2 times real speed', paced((wallRate) => ({ rate: 1, wallRate }))],
+    ['monotonic clock runs at 0.5 to 2 times real speed', paced((rate) => ({ rate, wallRate: 1 }))],
     [
       'clocks both run up to twice as fast',
       paced((drawn) => {
@@ -197,7 +201,7 @@ describe('a leader that is cut off', { timeout }, () => {
         return { rate, wallRate: rate };
       }),
     ],
-  ])('and whose %s reads nothing stale', async (_, change) => {
+  ])('whose %s serves no stale read', async (_, change) => {
     await badDays(rounds(100), async (day, round) => {
       const { leader } = day.region;
       const rate = [0.5, 2][round] ?? 2 ** (2 * day.random.share() - 1);
@@ -212,7 +216,7 @@ describe('a leader that is cut off', { timeout }, () => {
   });
 });
 
-it('a lost disk has a log replica in its place within five seconds', { timeout }, async () => {
+it('a log replica replaces a lost disk within five seconds', { timeout }, async () => {
   const times = await badDays(rounds(200), async (day, round) => {
     const { region, ground, nowMs } = day;
     const node = round % 2 === 0 ? region.leader : day.random.pick(storageNodes);
@@ -221,20 +225,20 @@ it('a lost disk has a log replica in its place within five seconds', { timeout }
     const lost = nameOn(node);
     const standsIn = (): boolean =>
       region.machine('l1').node?.replicas.get(1)?.state.phase === 'follower';
-    await ground.reach(() => !standsIn(), 'the last log replica does not go');
+    await ground.reach(() => !standsIn(), 'the previous log replica is not removed');
     region.powerOff(node);
     region.machine(node).wipe();
-    await ground.reach(standsIn, 'no log replica stands in');
+    await ground.reach(standsIn, 'no log replica replaces the node');
     const replacedMs = day.nowMs - nowMs;
     await day.pauseMs();
     region.start(node);
-    await ground.reach(() => ![undefined, lost].includes(nameOn(node)), 'it has no new replica');
+    await ground.reach(() => ![undefined, lost].includes(nameOn(node)), 'the node has no new replica');
     return replacedMs;
   });
   expect(p99(times)).toBeLessThanOrEqual(5_000);
 });
 
-/** A bit flips in the record that has this value; the node is off. */
+/** Flips a bit in the log record that contains `value`. The node must be stopped. */
 function flipIn({ region, random }: BadDay, node: string, value: string): void {
   const machine = region.machine(node);
   const [, content] = [...machine.disk.files].findLast(([, { cached }]) => cached.includes(value))!;
@@ -245,14 +249,14 @@ function flipIn({ region, random }: BadDay, node: string, value: string): void {
 }
 
 it(
-  'logs that are all damaged at once, each in another group, are repaired',
+  'repairs logs that are all damaged at once, each in a different group',
   { timeout },
   async () => {
     const groups = storageNodes.length;
     const harm = async (day: BadDay): Promise<void> => {
       const { region, ground } = day;
       const values = await ground.write();
-      // Later records say that these were durable.
+      // Write more records, which state that the earlier ones were durable.
       await day.pauseMs();
       await ground.atRest();
       for (const node of storageNodes) region.kill(node);
@@ -265,9 +269,10 @@ it(
   },
 );
 
-it('an item that rots on any node is found by the next scrub', { timeout }, async () => {
+it('the next scrub finds an item that is corrupted on any node', { timeout }, async () => {
   await badDays(rounds(200), async ({ region, ground, random }) => {
-    // Nobody reads these, which would find it too; by now they are on the disks.
+    // No client reads these keys, since a read would detect the damage too. Wait until they are on
+    // disk.
     const values = await ground.write();
     await ground.pass(2 * region.times.limits.commitMs * 1_000);
     const node = random.pick(storageNodes);

@@ -1,4 +1,7 @@
-/** The bank finds what a store does wrong: each fault is planted between it and a right one. */
+/**
+ * Checks that the bank workload detects a faulty store. Each fault is injected between the workload
+ * and a correct endpoint.
+ */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { ask, startedEndpoint } from '../../api/startedEndpoint.ts';
 import type { StartedEndpoint } from '../../api/startedEndpoint.ts';
@@ -30,11 +33,14 @@ const broken: Fault = () => Promise.resolve({ json: {}, error: 'InternalServerEr
 const unanswered: Fault = (request) => done(request).then(broken);
 const disowned: Fault = (request) => done(request).then(cancelled);
 
-/** Its first calls have transfers, and claims of names. */
+/** With this seed, the first calls include both transfers and renames. */
 const seed = 27;
 let banks = 0;
 
-/** All that is found wrong, where each transaction of a kind meets a fault. */
+/**
+ * Runs the workload and returns the failures that it reports. Every transaction of the given kind
+ * suffers one fault during the workload, and the other during the final checks.
+ */
 async function found(kind: 'transfer' | 'rename', busy: Fault, calm: Fault): Promise<string> {
   const wrong: (string | undefined)[] = [];
   let [fault, nowUs] = [busy, 0];
@@ -58,20 +64,20 @@ async function found(kind: 'transfer' | 'rename', busy: Fault, calm: Fault): Pro
 }
 
 it.each([
-  ['rename', 'whose answers are lost', unanswered, done, /^$/],
-  ['rename', 'that are never answered nor done', broken, done, /^$/],
+  ['rename', 'whose responses are lost', unanswered, done, /^$/],
+  ['rename', 'that fail without being applied', broken, done, /^$/],
   ['rename', 'that are acknowledged and dropped', dropped, done, /does not have .* claimed/],
-  ['rename', 'that are cancelled and done', disowned, done, / has .* claimed 0 times/],
+  ['rename', 'that are cancelled but applied', disowned, done, / has .* claimed 0 times/],
   [
     'rename',
-    'that are dropped where all is calm',
+    'that are dropped during the final checks',
     done,
     dropped,
-    /^no rename takes effect\n.*names is no right one: violation/,
+    /^no rename takes effect\n.*names is invalid: violation/,
   ],
   ['transfer', 'that are all cancelled', cancelled, cancelled, /^no transfer commits$/],
   ['transfer', 'that all fail', broken, broken, /^no transfer commits$/],
-  ['transfer', 'that are dropped where all is calm', done, dropped, /no right one: violation/],
-] as const)('judges %ss %s', async (kind, _how, busy, calm, wrong) => {
-  expect(await found(kind, busy, calm)).toMatch(wrong);
+  ['transfer', 'that are dropped during the final checks', done, dropped, /is invalid: violation/],
+] as const)('checks %ss %s', async (kind, _how, busy, calm, expected) => {
+  expect(await found(kind, busy, calm)).toMatch(expected);
 });

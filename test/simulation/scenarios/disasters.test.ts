@@ -14,7 +14,7 @@ const seeds = isLong ? Array.from({ length: 1_000 }, (_, seed) => seed) : quick;
 
 describe('a region under transfers', () => {
   it.each(seeds.map((seed) => [combinationOf(seed).join(' and '), seed] as const))(
-    'loses nothing acknowledged through %s (seed %i)',
+    'loses no acknowledged write through %s (seed %i)',
     async (_, seed) => {
       const { failure, history } = await disasterStorm(seed);
       expect(failure).toBeUndefined();
@@ -22,7 +22,7 @@ describe('a region under transfers', () => {
     },
   );
 
-  it('meets every disaster in those seeds', () => {
+  it('covers every disaster with those seeds', () => {
     expect(new Set(seeds.flatMap(combinationOf))).toEqual(new Set(Object.keys(disasters)));
   });
 });
@@ -48,7 +48,7 @@ describe('the audit', () => {
     return ledger;
   }
 
-  it('allows either outcome only where the client saw none', () => {
+  it('allows either outcome only if the client did not learn the outcome', () => {
     expect(ledgerWith('ok').audit(applied)).toBeUndefined();
     expect(ledgerWith('ok').audit(absent)).toMatch(/acknowledged write is lost/);
     expect(ledgerWith('fail').audit(absent)).toBeUndefined();
@@ -61,7 +61,7 @@ describe('the audit', () => {
     ['is torn', [account('a', -5, [1]), account('b', 0, [])]],
     ['applied twice', [account('a', -10, [1, 1]), account('b', 10, [1, 1])]],
     ['not conserved', [account('a', -5, [1]), account('b', 6, [1])]],
-  ])('reports what %s', (problem, accounts) => {
+  ])('reports the problem "%s"', (problem, accounts) => {
     expect(ledgerWith('info').audit(new Map(accounts))).toContain(problem);
   });
 
@@ -69,7 +69,7 @@ describe('the audit', () => {
     { cutMs: 1_200, mayHave: true, mayLack: false },
     { cutMs: 950, mayHave: true, mayLack: true },
     { cutMs: 800, mayHave: false, mayLack: true },
-  ])('judges a restore to $cutMs ms by its time', ({ cutMs, mayHave, mayLack }) => {
+  ])('checks a restore to $cutMs ms against the time of each transfer', ({ cutMs, mayHave, mayLack }) => {
     const ledger = ledgerWith('ok');
     ledger.rollBack(cutMs, cutMs + 100);
     expect(ledger.audit(applied) === undefined).toBe(mayHave);

@@ -1,4 +1,4 @@
-/** The control plane's looks for groups that are due to split, where not all is well. */
+/** The control plane's periodic search for groups that need to split, under faults. */
 import { expect, it, vi } from 'vitest';
 import { SplitRefused } from '../../../src/services/control/splitter.ts';
 import type { PlacedRecord } from '../../../src/services/metadata/tableRecords.ts';
@@ -15,7 +15,7 @@ async function tablesIn({ endpoints, first }: Calm, count: number): Promise<Plac
   return table as PlacedRecord;
 }
 
-it('comes to each table every half minute while a node is silent', () =>
+it('checks each table every half minute while a node is unresponsive', () =>
   inCalmRegion(async (calm) => {
     await tablesIn(calm, 4);
     const loads = vi.spyOn(calm.region.controls[0]!.beginSplitting(1e10), 'loads');
@@ -24,7 +24,7 @@ it('comes to each table every half minute while a node is silent', () =>
     expect(loads.mock.calls.filter(([{ name }]) => name === 'table3').length).toBeGreaterThan(1);
   }));
 
-it('measures the other groups of a table where one has no leader, and splits none that has split since', () =>
+it('measures the other groups of a table when one has no leader, and does not split on an outdated measurement', () =>
   inCalmRegion(async (calm) => {
     const table = await tablesIn(calm, 1);
     const splitter = calm.region.controls[0]!.beginSplitting(1e10);
@@ -43,7 +43,7 @@ it('measures the other groups of a table where one has no leader, and splits non
     await expect(late).rejects.toThrow(SplitRefused);
   }));
 
-it('shows the partitions of a table that it has split before it looks again', () =>
+it('reports the new partitions of a table that it has split before its next check', () =>
   inCalmRegion(async ({ region, endpoints, seconds }) => {
     await endpoints.insist('CreateTable', createBank);
     for (let id = 0; id < 20; id += 1)

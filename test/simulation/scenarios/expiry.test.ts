@@ -1,4 +1,4 @@
-/** Items whose time to live is over, where clocks are wrong and partitions away. */
+/** Expiry of items by time to live, with wrong clocks and unavailable partitions. */
 import { expect, it, vi } from 'vitest';
 import { Unavailable } from '../../../src/services/requests/client.ts';
 import { inCalmRegion } from '../calmRegion.ts';
@@ -19,7 +19,7 @@ const living = (name: string): object => ({
   TimeToLiveSpecification: { Enabled: true, AttributeName: 'until' },
 });
 
-/** Each item has so long to live, by the clock of the second endpoint. */
+/** Creates the table with one item for each lifetime, measured by the second endpoint's clock. */
 async function fill({ endpoints, second }: Calm, livesMs: readonly number[]): Promise<void> {
   await endpoints.insist('CreateTable', plain(TableName));
   for (const [i, lifeMs] of livesMs.entries()) {
@@ -34,7 +34,7 @@ const switchOn = ({ endpoints }: Calm): Promise<unknown> =>
 const count = async ({ endpoints }: Calm): Promise<unknown> =>
   (await endpoints.insist('Scan', { TableName, ConsistentRead: true }))['Count'];
 
-it('leaves live items where the clocks of the endpoints are ahead of the region', () =>
+it('keeps unexpired items when the endpoint clocks are ahead of the region', () =>
   inCalmRegion(async (calm) => {
     await fill(calm, [-5_000, hourMs / 2]);
     for (const endpoint of calm.endpoints.all) {
@@ -48,7 +48,7 @@ it('leaves live items where the clocks of the endpoints are ahead of the region'
     expect(await count(calm)).toBe(1);
   }));
 
-it('looks through a table once a minute where the clocks of two endpoints disagree', () =>
+it('scans a table once a minute when the clocks of two endpoints disagree', () =>
   inCalmRegion(async (calm) => {
     calm.first.aheadMs = 90_000;
     await fill(calm, []);
@@ -63,7 +63,7 @@ it('looks through a table once a minute where the clocks of two endpoints disagr
     expect(looks.size).toBe(2);
   }));
 
-it('deletes those behind a partition that is away', () =>
+it('deletes expired items in other partitions while one is unavailable', () =>
   inCalmRegion(async (calm) => {
     const livesMs = Array.from({ length: 12 }, () => -5_000);
     await fill(calm, livesMs);
@@ -86,7 +86,7 @@ it('deletes those behind a partition that is away', () =>
     expect(await count(calm)).toBe(0);
   }));
 
-it('looks through every table though no look ends, and no faster than through four', () =>
+it('scans every table even if no scan finishes, at no more than the rate of four scans', () =>
   inCalmRegion(async ({ endpoints, first, second, seconds }) => {
     second.kill();
     const names = Array.from({ length: 6 }, (_, i) => `endless${i}`);

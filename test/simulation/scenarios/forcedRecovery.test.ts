@@ -21,9 +21,9 @@ async function twoOutages({ region, endpoints, seconds }: Calm): Promise<void> {
 }
 
 it.each([
-  { beside: 'empty nodes', started: ['n1', 'n3', 'l1'] },
-  { beside: 'no other node', started: ['n1'] },
-])('recovers every group with the replaced node up, and $beside', ({ started }) =>
+  { others: 'empty nodes', started: ['n1', 'n3', 'l1'] },
+  { others: 'no other node', started: ['n1'] },
+])('recovers every group when the replaced node is running with $others', ({ started }) =>
   inCalmRegion(async (calm) => {
     const { region, first, seconds } = calm;
     await twoOutages(calm);

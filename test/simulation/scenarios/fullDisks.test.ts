@@ -1,4 +1,4 @@
-/** All storage nodes run out of disk space together, as equal disks do. */
+/** All storage nodes run out of disk space at the same time, as disks of equal size do. */
 import { describe, expect, it } from 'vitest';
 import { bankTable, booking, createBank, itemAt } from '../bankCalls.ts';
 import { inCalmRegion } from '../calmRegion.ts';
@@ -80,7 +80,7 @@ describe('disks that another program has filled', () => {
       const { region, first, seconds } = calm;
       await openAccounts(calm);
       const frees = storageNodes.map((node) => fillDisk(region, node, 'full'));
-      // These meet the full disks before any node has measured its space.
+      // These writes hit the full disks before any node has measured its free space.
       await Promise.all(accounts.map((account) => first.ask('UpdateItem', booking(account, 1, 0))));
       // Long enough for the healer to offer the log replica to every group.
       await seconds(10);

@@ -1,4 +1,4 @@
-/** Global tables whose last writer wins, over cuts, kills and splits. */
+/** Last-writer-wins global tables under network partitions, kills and splits. */
 import { expect, it } from 'vitest';
 import { everything, listedUnder } from '../../../src/api/global/itemSteps.ts';
 import { hear, newsOf } from '../../../src/api/global/greeting.ts';
@@ -34,7 +34,7 @@ const two = ['east', 'west'];
 const three = [...two, 'north'];
 
 it(
-  'has equal checksums within a minute after two regions were cut under load',
+  'converges within a minute after two regions were partitioned under load',
   () =>
     inRegions(two, async (world, east, west) => {
       await create(east);
@@ -43,7 +43,7 @@ it(
       const last = new Map<string, string | undefined>();
       let writes = 0;
       world.cutOff(west);
-      // One client for both, so that it is known which write was the last.
+      // A single client writes to both regions, so that the order of the writes is known.
       const end = meanwhile(world, restSeconds, async (i) => {
         const [site, k] = [world.random.pick([east, west]), `k${world.random.below(keys)}`];
         const v = i % 7 === 0 ? undefined : `${site.name} ${i}`;
@@ -66,7 +66,7 @@ it(
   3_600_000,
 );
 
-it('fills new replicas of a table that is written, while endpoints are killed and groups split', () =>
+it('backfills new replicas of a table under writes, while endpoints are killed and groups split', () =>
   inRegions(three, async (world, east, west, north) => {
     await create(east);
     const last = new Map<string, string | undefined>();
@@ -99,7 +99,7 @@ it('fills new replicas of a table that is written, while endpoints are killed an
     expect(await untilEqual(world, world.sites)).toEqual(Object.fromEntries(last));
   }));
 
-it('lets a write win over one that it has seen, whatever the clocks say', () =>
+it('orders a write after a write that it has seen, despite clock skew', () =>
   inRegions(two, async (world, east, west) => {
     await create(east);
     await replicate(world, east, [west]);
@@ -110,7 +110,7 @@ it('lets a write win over one that it has seen, whatever the clocks say', () =>
     await world.until(async () => (await itemsOf(east))['a'] === 'second');
   }));
 
-it('names items that were changed behind their stamps, and mends them', () =>
+it('reports and repairs items that changed without a new timestamp', () =>
   inRegions(two, async (world, east, west) => {
     await create(east);
     await ask(east, 'PutItem', itemOf('older', 'right'));
@@ -138,12 +138,12 @@ it('names items that were changed behind their stamps, and mends them', () =>
     ]);
     expect(await untilEqual(world, [east, west])).toEqual(right);
     const all = world.sites.flatMap(({ endpoints }) => endpoints.all);
-    const told = all.map(({ wrong }) => wrong).join();
-    for (const k of Object.keys(right)) expect(told).toContain(`{"k":{"S":"${k}"}}`);
+    const logged = all.map(({ wrong }) => wrong).join();
+    for (const k of Object.keys(right)) expect(logged).toContain(`{"k":{"S":"${k}"}}`);
     for (const endpoint of all) endpoint.wrong = undefined;
   }));
 
-it('gives a name to one of two regions that claim it, and changes nothing for the other', () =>
+it('lets only one of two regions create a replica under the same name, and leaves the other unchanged', () =>
   inRegions(three, async (world, east, west, north) => {
     await Promise.all([create(east), create(west)]);
     const add = (site: Site, to: Pick<Site, 'name'>): Promise<string> =>
@@ -163,7 +163,7 @@ it('gives a name to one of two regions that claim it, and changes nothing for th
     expect(await described(loser)).not.toHaveProperty('Replicas');
   }));
 
-it('keeps one of two replicas that delete one another, with the writes of both', () =>
+it('keeps one of two replicas that delete each other, with the writes of both', () =>
   inRegions(two, async (world, east, west) => {
     await create(east);
     await replicate(world, east, [west]);
@@ -177,7 +177,7 @@ it('keeps one of two replicas that delete one another, with the writes of both',
     expect(await itemsOf(east)).toEqual({ east: 'kept', west: 'kept' });
   }));
 
-it('hands on what a replica has from one that was deleted before it', () =>
+it('forwards the writes that a deleted replica had received from an earlier deleted replica', () =>
   inRegions(three, async (world, east, west, north) => {
     await create(east);
     await replicate(world, east, [west, north]);
@@ -194,7 +194,7 @@ it('hands on what a replica has from one that was deleted before it', () =>
     expect(await itemsOf(north)).toEqual({ west: 'kept' });
   }));
 
-it('keeps the last change of each setting, when regions have changed them during a cut', () =>
+it('keeps the latest change to each setting when regions changed settings during a partition', () =>
   inRegions(two, async (world, east, west) => {
     await create(east);
     await replicate(world, east, [west]);
@@ -219,7 +219,7 @@ it('keeps the last change of each setting, when regions have changed them during
       BillingMode: 'PROVISIONED',
       ProvisionedThroughput,
     });
-    // The earlier change of capacity loses, though its region is greeted first.
+    // The earlier capacity change loses, although its region is contacted first.
     world.cuts.delete('west east');
     await world.seconds(15);
     world.cuts.clear();
@@ -235,7 +235,7 @@ it('keeps the last change of each setting, when regions have changed them during
     }
   }));
 
-it('lets a vector index be deleted that was made while another region provisioned the table', () =>
+it('can delete a vector index that was created while another region switched to provisioned capacity', () =>
   inRegions(two, async (world, east, west) => {
     await create(east);
     await replicate(world, east, [west]);
@@ -263,7 +263,7 @@ it('lets a vector index be deleted that was made while another region provisione
       expect(await described(site)).not.toHaveProperty('VectorIndexes');
   }));
 
-it('waits for a planned member of an old global table to be made', () =>
+it('waits for a planned replica of a long-established global table to be created', () =>
   inRegions(three, async (world, east, west, north) => {
     await create(east);
     await replicate(world, east, [west]);
@@ -278,7 +278,7 @@ it('waits for a planned member of an old global table to be made', () =>
     expect(await described(west)).toMatchObject({ Replicas: [{ RegionName: 'east' }] });
   }));
 
-it('serves again from a replica whose heir is lost before the handover', () =>
+it('serves again from a replica that is being deleted when its successor is lost before the handover', () =>
   inRegions(two, async (world, east, west) => {
     await create(east);
     await replicate(world, east, [west]);
@@ -313,7 +313,7 @@ it('keeps an item that was renewed in one region before another expired it', () 
     expect(await untilEqual(world, [east, west])).toEqual({ renewed: 'second' });
   }));
 
-it('makes no replica of a request that has failed, though it could not be taken back', () =>
+it('creates no replica for a failed request, even if the request could not be rolled back', () =>
   inRegions(three, async (world, east, west, north) => {
     await create(east);
     await replicate(world, east, [west]);
@@ -328,7 +328,7 @@ it('makes no replica of a request that has failed, though it could not be taken 
     await world.until(async () => (await described(north)) === undefined);
   }));
 
-it('deletes the marks that it kept for a region that is lost', () =>
+it('deletes the replication marks that it kept for a lost region', () =>
   inRegions(two, async (world, east, west) => {
     await create(east);
     await replicate(world, east, [west]);

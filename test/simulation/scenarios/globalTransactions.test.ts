@@ -1,4 +1,4 @@
-/** Transactions beside the replicas of their table, and beside changes of them. */
+/** Transactions on global tables, also while replicas are added and deleted. */
 import { expect, it, vi } from 'vitest';
 import type { Step } from '../../../src/services/transactions/steps.ts';
 import {
@@ -18,8 +18,9 @@ import { inRegions } from '../severalRegions.ts';
 import type { SeveralRegions, Site } from '../severalRegions.ts';
 
 /**
- * Begins a transaction for each kind of step, which puts the item of that name and stops before that step. What
- * this gives lets each go on, and tells its error.
+ * Starts one transaction for each kind of step. It puts an item named after the step, and pauses
+ * before that step. Returns a function for each transaction that resumes it and resolves to its
+ * error, if any.
  */
 async function heldAt(
   world: SeveralRegions,
@@ -48,7 +49,7 @@ async function heldAt(
   });
 }
 
-it('ends transactions before their table is strong, and prepares none after', () =>
+it('finishes transactions before a table becomes strongly consistent, and prepares none afterwards', () =>
   inRegions(['east', 'west', 'north'], async (world, east, west, north) => {
     await create(east);
     const [release, prepare] = await heldAt(world, east, ['release', 'prepare']);
@@ -59,13 +60,13 @@ it('ends transactions before their table is strong, and prepares none after', ()
     expect(await itemsOf(east)).toEqual({ release: 'written' });
   }));
 
-it('hands over the transactions of a replica that is deleted, and prepares none after', () =>
+it('hands over the transactions of a deleted replica, and prepares none afterwards', () =>
   inRegions(['east', 'west'], async (world, east, west) => {
     await create(east);
     await replicate(world, east, [west]);
     const [release, prepare] = await heldAt(world, west, ['release', 'prepare']);
     await ask(east, 'UpdateTable', { TableName, ReplicaUpdates: updatesOf('Delete', west) });
-    // So that it stays as it is, leaving.
+    // The partition keeps the replica in the middle of its deletion.
     world.cutOff(west);
     await world.seconds(3);
     expect(await prepare!()).toBe('ResourceNotFound');
@@ -76,7 +77,7 @@ it('hands over the transactions of a replica that is deleted, and prepares none 
     expect(await itemsOf(east)).toEqual({ release: 'written' });
   }));
 
-it('lets a transaction win that changes nothing in its own region, unless it only checks', () =>
+it('lets a transaction win even if it changes nothing in its own region, except for condition checks', () =>
   inRegions(['east', 'west'], async (world, east, west) => {
     await create(east);
     await ask(east, 'PutItem', itemOf('same', 'east'));

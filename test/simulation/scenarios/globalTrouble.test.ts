@@ -1,4 +1,4 @@
-/** Global tables where an endpoint is held up, a clock jumps, or one group is away. */
+/** Global tables when an endpoint is paused, a clock jumps or a group is unavailable. */
 import { expect, it, vi } from 'vitest';
 import { everything, listedUnder } from '../../../src/api/global/itemSteps.ts';
 import { othersOf } from '../../../src/api/table/replication.ts';
@@ -27,7 +27,10 @@ const strong = { MultiRegionConsistency: 'STRONG' };
 const isAlone = async (site: Site): Promise<boolean> =>
   (await described(site))?.['Replicas'] === undefined;
 
-/** The first copy that is to be merged waits, until what comes to stand in the list is called. */
+/**
+ * Pauses the endpoint's first merge step. Once it is paused, the returned list contains the
+ * function that resumes it.
+ */
 function holdMerge({ context }: SimulatedEndpoint): readonly (() => void)[] {
   const { steps } = context.transactions;
   const ofItem = steps.ofItem.bind(steps);
@@ -39,7 +42,7 @@ function holdMerge({ context }: SimulatedEndpoint): readonly (() => void)[] {
   return held;
 }
 
-it('keeps what is written once the last other replica is gone, whatever is still on its way', () =>
+it('keeps a write made after the last other replica was deleted, despite earlier writes in flight', () =>
   inRegions(three, async (world, east, west, north) => {
     await create(east);
     await replicate(world, east, [west, north], strong);
@@ -50,7 +53,8 @@ it('keeps what is written once the last other replica is gone, whatever is still
     expect(await itemsOf(east)).toEqual({ a: 'first' });
     await ask(east, 'UpdateTable', { TableName, ReplicaUpdates: updatesOf('Delete', west, north) });
     while (!(await isAlone(east))) await world.seconds(0.05);
-    // By a record of before it would wait behind the first write of the item, which is held up here.
+    // Refresh the table record. With the cached one, the next write would queue behind the paused
+    // first write.
     await endpoint.context.tables.find(TableName);
     expect((await endpoint.ask('PutItem', itemOf('a', 'second'))).error).toBeUndefined();
     held[0]!();
@@ -59,7 +63,7 @@ it('keeps what is written once the last other replica is gone, whatever is still
     expect(await itemsOf(east)).toEqual({ a: 'second' });
   }));
 
-it('does not read a strong table as what it was before the endpoint was stopped', () =>
+it('does not read a strongly consistent table using a record from before the endpoint was paused', () =>
   inRegions(three, async (world, east, west, north) => {
     await create(east);
     await ask(east, 'PutItem', itemOf('a', 'old'));
@@ -87,7 +91,7 @@ it('does not read a strong table as what it was before the endpoint was stopped'
     expect((await stopped.ask('GetItem', read)).error).toBe('ServiceUnavailable');
   }));
 
-it('gives no replica up for a clock that jumps while it is made', () =>
+it('does not abandon a replica because a clock jumps during its creation', () =>
   inRegions(three, async (world, east, west, north) => {
     await create(east);
     const isCreate = (call: string): boolean => (JSON.parse(call) as Call).is === 'create';
@@ -109,7 +113,7 @@ it('gives no replica up for a clock that jumps while it is made', () =>
 
 const keys = Array.from({ length: 10 }, (_, i) => `k${i}`);
 
-/** Gives the first group of the table, and the keys that stand in others. */
+/** Returns the table's first group, and the keys that belong to other groups. */
 async function firstGroup({ endpoints }: Site): Promise<readonly [number, readonly string[]]> {
   const { tables, items } = endpoints.all[0]!.context;
   const table = (await tables.find(TableName))!;
@@ -119,7 +123,7 @@ async function firstGroup({ endpoints }: Site): Promise<readonly [number, readon
   return [first!, keys.filter((key) => groupOf(key) !== first)];
 }
 
-it.for(['sending', 'receiving'])('carries all else while one %s group is away', (side) =>
+it.for(['sending', 'receiving'])('replicates all other items while one %s group is unavailable', (side) =>
   inRegions(['east', 'west'], async (world, east, west) => {
     await create(east);
     await replicate(world, east, [west]);
@@ -138,7 +142,7 @@ it.for(['sending', 'receiving'])('carries all else while one %s group is away', 
     await world.seconds(25);
     expect(Object.keys(await itemsOf(west)).sort()).toEqual(others);
     expect(others.length).toBeGreaterThan(0);
-    // Marks that stayed would be sent for ever, and none behind them.
+    // If the marks of replicated items remained, they would be resent forever and block later ones.
     const { context } = east.endpoints.all[0]!;
     const [to] = othersOf((await context.tables.find(TableName))!);
     const { found } = await listedUnder(context, { ...everything, id: to!.id });
@@ -146,7 +150,7 @@ it.for(['sending', 'receiving'])('carries all else while one %s group is away', 
   }),
 );
 
-it('lets an item expire everywhere that is older than its global table', () =>
+it('expires an item in every region even if it was written before the table became global', () =>
   inRegions(['east', 'west'], async (world, east, west) => {
     await create(east);
     const { context } = east.endpoints.all[0]!;
@@ -161,7 +165,7 @@ it('lets an item expire everywhere that is older than its global table', () =>
     expect(await itemsOf(west)).toEqual({});
   }));
 
-it('begins no write that waited for its item while the machine slept', () =>
+it('does not start a write that was queued for its item while the machine was suspended', () =>
   inRegions(three, async (world, east, west, north) => {
     await create(east);
     await replicate(world, east, [west, north], strong);
@@ -177,8 +181,8 @@ it('begins no write that waited for its item while the machine slept', () =>
     expect(await itemsOf(east)).toEqual({ a: 'first' });
   }));
 
-it.for(['answers', 'fails'])(
-  'carries on while the list of tables is short, and a second look at it %s',
+it.for(['succeeds', 'fails'])(
+  'keeps replicating when the cached list of tables is incomplete and a fresh listing %s',
   (how) =>
     inRegions(['east', 'west'], async (world, east, west) => {
       await create(east);

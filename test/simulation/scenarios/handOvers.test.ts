@@ -1,11 +1,11 @@
-/** A leader that gives its group up, and stays. */
+/** Elections after a leader steps down but keeps running. */
 import { expect, it } from 'vitest';
 import { badDays } from '../badDay.ts';
 import { storageNodes } from '../simulatedRegion.ts';
 
 const leaseMs = 2_000;
 
-it('is followed by the second of the others where the first one does not stand', async () => {
+it('elects the second follower if the first one does not campaign', async () => {
   const times = await badDays(
     2,
     async (day) => {
@@ -14,12 +14,13 @@ it('is followed by the second of the others where the first one does not stand',
       const replicaOn = (node: string) => region.machine(node).node!.replicas.get(1)!;
       const nodes = replicaOn(leader).lasting.group.storage.map((member) => member.split('-')[0]!);
       const [first, second] = nodes.filter((node) => node !== leader) as [string, string];
-      // By then its lease has come round after round, and is taken for all groups at once.
+      // Wait for several lease rounds, after which the leases of all groups are renewed in one
+      // batch.
       await ground.pass(2 * leaseMs * 1_000);
       const end = ground.befall('stop', first, leaseMs * 1_000);
       const fromMs = day.nowMs;
       replicaOn(leader).relinquish();
-      await ground.reach(() => replicaOn(second).serving, 'the second one does not serve');
+      await ground.reach(() => replicaOn(second).serving, 'the second follower does not serve');
       end();
       return day.nowMs - fromMs;
     },
@@ -28,7 +29,7 @@ it('is followed by the second of the others where the first one does not stand',
   expect(Math.max(...times)).toBeLessThan(500);
 });
 
-it('makes way for a member that stood for election unheard, so that it follows again', async () => {
+it('holds a new election for a member whose campaign went unnoticed, so that the member follows again', async () => {
   await badDays(
     2,
     async ({ region, ground }) => {

@@ -1,4 +1,4 @@
-/** Steps of replicas that are held to the spec as they are taken. */
+/** Checks of replica steps against the specs, as the steps are taken. */
 import { expect, it, vi } from 'vitest';
 import { actions, received } from '../../../src/services/replica/actions.ts';
 import type { Action } from '../../../src/services/replica/actions.ts';
@@ -38,14 +38,14 @@ async function judged(action: Action<typeof args>) {
   }
 }
 
-it('names the action and the guard of a step that the spec refuses', async () => {
+it('names the action and the guard of a step that the spec rejects', async () => {
   expect(await judged(actions.StartElection)).toEqual({ counts: [1, 1], wrong: undefined });
   const { counts, wrong } = await judged(tooSoon);
   expect(counts).toEqual([0, 0]);
   expect(wrong).toMatch(/^StartElection of n1-1 .* nearest is StartElection.*Membership\.tla:\d+/);
 });
 
-it('counts a step as skipped that has more members than the specs have names for', async () => {
+it('counts a step as skipped if its group has more members than the specs have names for', async () => {
   const held = await holdSteps();
   try {
     new Drive<State, Output>(crowded, ignored).act('StartElection', actions.StartElection, args);
@@ -70,10 +70,10 @@ const known = { slotOf: () => undefined, forgotten: 0 };
 const late = { ...reading, value: 'newer', known, condition: { expected: 'old' } };
 
 it.each([
-  ['StrongRead', 'a read of what was there before', actions.StrongRead, reading],
-  ['EventualRead', 'a read of less than is applied', actions.EventualRead, reading],
-  ['Put', 'a write on another value than it expects', actions.Put, late],
-] as const)('refuses by %s %s', async (name, _, action, given) => {
+  ['StrongRead', 'a read of an overwritten value', actions.StrongRead, reading],
+  ['EventualRead', 'a read that misses an applied write', actions.EventualRead, reading],
+  ['Put', 'a conditional write that saw a stale value', actions.Put, late],
+] as const)('checks %s and rejects %s', async (name, _, action, given) => {
   const taken = async (applied: string): Promise<HeldSteps['wrong']> => {
     const held = await holdSteps();
     try {
@@ -101,8 +101,8 @@ const ahead = { ...reading, applied: () => 'newer', itemsAt: 2 };
 
 it.each([
   ['EventualRead', 'of items that are ahead of the log', actions.EventualRead, serving, ahead],
-  ['Join', 'of one that has dropped its log', received.join[1], dropped, { message: again }],
-  ['Accept', 'of a slot that was dropped', received.accept[1], follower, { message: repeated }],
+  ['Join', 'from a replica that has truncated its log', received.join[1], dropped, { message: again }],
+  ['Accept', 'of a slot that was truncated', received.accept[1], follower, { message: repeated }],
 ] as const)('allows %s %s', async (name, _, action, state, given) => {
   const held = await holdSteps();
   try {
@@ -113,7 +113,7 @@ it.each([
   }
 });
 
-it('is told so by a node that holds its own steps while it serves', async () => {
+it('reports a rejected step when a running node checks its own steps', async () => {
   const refused: string[] = [];
   const ended = vi.fn();
   const watched = watchReplicas({ refused: (why) => refused.push(why), ended });
@@ -122,10 +122,10 @@ it('is told so by a node that holds its own steps while it serves', async () => 
       new Drive<State, Output>(state, ignored, (...step) => {
         watched.trace(...(step as Parameters<typeof watched.trace>));
       });
-    // A step that is skipped ends nothing, though it is the first.
+    // A skipped step does not stop the checks, even if it is the first step.
     driveFrom(crowded).act('StartElection', actions.StartElection, args);
     await vi.waitFor(() => expect(watched.counts.undecided).toBe(2));
-    // Its share of the core is long over by then.
+    // Advance the clock, so that the checker's CPU budget allows another step.
     const later = vi.spyOn(performance, 'now').mockReturnValue(performance.now() + 3_600_000);
     driveFrom(start).act('StartElection', tooSoon, args);
     later.mockRestore();

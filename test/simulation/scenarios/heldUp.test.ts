@@ -1,4 +1,4 @@
-/** An endpoint that is held up in the middle of some work, and goes on when the table has changed. */
+/** An endpoint is paused in the middle of an operation, and resumes after the table has changed. */
 import { expect, it, vi } from 'vitest';
 import { readRankings } from '../../../src/api/insights/reports.ts';
 import { Metadata } from '../../../src/services/metadata/metadata.ts';
@@ -22,7 +22,7 @@ const living = (Enabled: boolean) => ({
   TimeToLiveSpecification: { Enabled, AttributeName: 'until' },
 });
 
-it('lets nothing expire once the time to live is switched off', () =>
+it('expires nothing once time to live is disabled', () =>
   inCalmRegion(async ({ endpoints, first, second, seconds }) => {
     await endpoints.insist('CreateTable', create);
     second.kill();
@@ -30,10 +30,10 @@ it('lets nothing expire once the time to live is switched off', () =>
     const range = items.range.bind(items);
     const held: (() => void)[] = [];
     vi.spyOn(items, 'range').mockImplementation(async (asked) => {
-      if (asked.isEventual) await new Promise<void>((goOn) => held.push(goOn));
+      if (asked.isEventual) await new Promise<void>((resume) => held.push(resume));
       return range(asked);
     });
-    // It may change once in an hour.
+    // The setting may change only once an hour.
     first.aheadMs = -3_700_000;
     expect((await first.ask('UpdateTimeToLive', living(true))).error).toBeUndefined();
     first.aheadMs = 0;
@@ -43,35 +43,35 @@ it('lets nothing expire once the time to live is switched off', () =>
     await first.ask('PutItem', { TableName, Item });
     await seconds(1);
     vi.mocked(items.range).mockRestore();
-    for (const goOn of held) goOn();
+    for (const resume of held) resume();
     await seconds(5);
     expect((await first.ask('Scan', { TableName })).json['Items']).toEqual([Item]);
   }));
 
-it('leaves no groups of a table that was deleted while it looked at its making', () =>
+it('leaves no groups behind for a table that was deleted while an endpoint waited for its creation', () =>
   inCalmRegion(async ({ endpoints, first, second, seconds }) => {
     await endpoints.insist('CreateTable', { ...create, TableName: 'other' });
     const groups = second.context.groups!;
     const made = groups.made.bind(groups);
-    let held: { readonly id: string; readonly goOn: () => void } | undefined;
+    let paused: { readonly id: string; readonly resume: () => void } | undefined;
     vi.spyOn(groups, 'made').mockImplementationOnce(async (id, ...rest) => {
-      await new Promise<void>((goOn) => (held = { id, goOn }));
+      await new Promise<void>((resume) => (paused = { id, resume }));
       return made(id, ...rest);
     });
-    const asked = second.ask('CreateTable', create);
+    const creating = second.ask('CreateTable', create);
     await seconds(3);
     expect((await first.ask('DeleteTable', { TableName })).error).toBeUndefined();
     await seconds(30);
     const metadata = new Metadata(first.context.items);
     await metadata.find();
-    expect(await metadata.placements.find(held!.id)).toBeUndefined();
-    held!.goOn();
-    await asked;
+    expect(await metadata.placements.find(paused!.id)).toBeUndefined();
+    paused!.resume();
+    await creating;
     await seconds(30);
-    expect(await metadata.placements.find(held!.id)).toBeUndefined();
+    expect(await metadata.placements.find(paused!.id)).toBeUndefined();
   }));
 
-it('has a transaction that was decided in the last backup of a deleted table', () =>
+it('includes a committed transaction in the final backup of a deleted table', () =>
   inCalmRegion(async (calm) => {
     const { ask, until, scan } = await recoverableBank(calm);
     const { first, second, seconds } = calm;
@@ -104,7 +104,7 @@ async function untilMade(at: SimulatedEndpoint, { seconds }: Calm, backup: objec
     await seconds(1);
 }
 
-it('writes the items of a restore nowhere once its table is deleted', () =>
+it('writes no items for a restore once its target table is deleted', () =>
   inCalmRegion(async (calm) => {
     const { first, seconds } = calm;
     const backup = await backedUp(calm);
@@ -124,36 +124,36 @@ it('writes the items of a restore nowhere once its table is deleted', () =>
     expect((await items.range(left)).items).toEqual([]);
   }));
 
-it('leaves nothing of a backup that another one has made, and its client deleted', () =>
+it('leaves no objects of a backup that another endpoint completed and the client deleted', () =>
   inCalmRegion(async (calm) => {
     const { first, second, region, seconds } = calm;
     const { backups } = first.context.archive!;
     const write = backups.write.bind(backups);
-    let goOn: (() => void) | undefined;
+    let resume: (() => void) | undefined;
     vi.spyOn(backups, 'write').mockImplementationOnce((id, texts) => {
-      goOn = first.stop();
+      resume = first.stop();
       return write(id, texts);
     });
     const backup = await backedUp(calm);
-    while (goOn === undefined) await seconds(0.3);
+    while (resume === undefined) await seconds(0.3);
     second.start();
     await untilMade(second, calm, backup);
     await second.ask('DeleteBackup', backup);
-    goOn();
+    resume();
     await seconds(15);
     expect(
       [...region.objects.all.keys()].filter((name) => name.startsWith('table-backup')),
     ).toEqual([]);
   }));
 
-it('takes no transaction of a deleted table once those before it are ended', () =>
+it('accepts no transaction on a deleted table once its earlier transactions have finished', () =>
   inCalmRegion(async (calm) => {
     const { until } = await recoverableBank(calm);
     const { first, second, seconds } = calm;
     const write = () =>
       first.ask('TransactWriteItems', { TransactItems: [{ Update: booking('late', 1, 0) }] });
     await write();
-    // The first endpoint goes on believing in the table, and leaves its end to the second.
+    // The first endpoint keeps a stale record of the table, and leaves the deletion to the second.
     const table = (await first.context.tables.find(bankTable))!;
     vi.spyOn(first.context.tables, 'all').mockResolvedValue([]);
     vi.spyOn(first.context.tables, 'get').mockResolvedValue(table);
@@ -174,7 +174,7 @@ it('takes no transaction of a deleted table once those before it are ended', () 
     await until('DescribeTable', { TableName: bankTable }, 'ResourceNotFound');
   }));
 
-it('tells why a batch has failed of which nothing was written', () =>
+it('returns the error of a batch of which nothing was written', () =>
   inCalmRegion(async ({ endpoints, first }) => {
     await endpoints.insist('CreateTable', create);
     await first.context.tables.get(TableName);
@@ -183,7 +183,7 @@ it('tells why a batch has failed of which nothing was written', () =>
     expect((await first.ask('BatchWriteItem', { RequestItems })).error).toBe('ServiceUnavailable');
   }));
 
-it('counts a contributor once though a report could not be written', () =>
+it('counts a contributor once even if a report could not be written', () =>
   inCalmRegion(async ({ endpoints, first, seconds }) => {
     await endpoints.insist('CreateTable', create);
     await first.ask('UpdateContributorInsights', {

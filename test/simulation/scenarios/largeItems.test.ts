@@ -1,4 +1,7 @@
-/** The largest items and values, where they meet what lies between an endpoint and its nodes. */
+/**
+ * The largest allowed items and values, against the limits of the path between an endpoint and the
+ * nodes.
+ */
 import { expect, it } from 'vitest';
 import { inCalmRegion } from '../calmRegion.ts';
 import type { Calm } from '../calmRegion.ts';
@@ -28,7 +31,7 @@ const inTable = (work: (calm: Calm) => Promise<void>) => (): Promise<void> =>
   });
 
 it(
-  'takes an item of zeros under the condition that it is the same, and refuses more at once',
+  'accepts a large item of zeros with a condition on the same value, and rejects a larger request immediately',
   inTable(async ({ first }) => {
     const v = { B: Buffer.alloc(400_000).toString('base64') };
     const put = { TableName, Item: { p, s: p, v } };
@@ -45,7 +48,7 @@ it(
 );
 
 it(
-  'counts the items that are fetched beside a local index for its page',
+  'counts the items that a local index query fetches from the table towards the page size',
   inTable(async ({ endpoints }) => {
     const v = { S: 'x'.repeat(400_000) };
     for (const S of 'abcde')

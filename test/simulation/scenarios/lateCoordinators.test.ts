@@ -1,6 +1,6 @@
 /**
- * A coordinator goes on long after a sweep has taken it for dead, and its client has asked another one. With
- * BISIM_LONG=1 it is away for an hour.
+ * A transaction coordinator resumes long after a recovery sweep has presumed it dead and its client
+ * has retried elsewhere. With BISIM_LONG=1 it is paused for an hour.
  */
 import { expect, it, vi } from 'vitest';
 import { itemAt } from '../bankCalls.ts';
@@ -8,13 +8,16 @@ import type { Calm } from '../calmRegion.ts';
 import { auditOf, booked, heldAt, heldAtTable, inBank, transferOf } from '../heldTransactions.ts';
 import type { GoOn } from '../heldTransactions.ts';
 
-/** Tokens are kept for ten minutes, and some seconds. */
+/** Idempotency tokens are retained for ten minutes and a few seconds. */
 const awaySeconds = process.env['BISIM_LONG'] === '1' ? 3_600 : 630;
 
 const stops = ['table', 'begin', 'prepare', 'decide', 'release'] as const;
 type Stop = (typeof stops)[number];
 
-/** Each stop has a transfer and accounts of its own: so all share the wait, which is what costs. */
+/**
+ * Each pause point has its own transfer and accounts, so that all of them share one long wait,
+ * which is the expensive part.
+ */
 const accountsAt = (stop: Stop) => [`${stop}-from`, `${stop}-to`] as const;
 const transferAt = (stop: Stop) => transferOf(...accountsAt(stop));
 
@@ -24,7 +27,10 @@ async function atEach<T>(work: (stop: Stop) => Promise<T>): Promise<Record<Stop,
   return all as Record<Stop, T>;
 }
 
-/** Another endpoint does each transfer, and then its first account is deleted: a late write would bring it back. */
+/**
+ * Pauses a transfer at each point, lets the other endpoint complete it, and deletes its source
+ * account. A late write would recreate the account.
+ */
 async function overtaken(calm: Calm): Promise<Record<Stop, GoOn>> {
   const { second, seconds } = calm;
   const held = await atEach((stop) =>
@@ -46,39 +52,43 @@ async function isKnown({ second }: Calm, stop: Stop): Promise<boolean> {
   return (await second.context.transactions.coordinator.earlier(request)) !== undefined;
 }
 
-/** A machine that slept has a wall clock that went on, and another that did not. The wall clock may be set back, too. */
+/**
+ * Resumes the coordinator with only one of its clocks showing the pause. After a suspend, the wall
+ * clock has advanced but the monotonic clock has not. The reverse happens if the wall clock is set
+ * back.
+ */
 async function withOneClock<T>(
   { first }: Calm,
   stop: Stop,
-  away: number,
+  pauseSeconds: number,
   goOn: () => Promise<T>,
 ): Promise<T> {
   const { clock } = first.context;
   const nowMs = clock.nowMs.bind(clock);
-  const [sleptMs, backMs] = stop === 'begin' ? [0, away * 1_000] : [away * 1_000, 0];
+  const [sleptMs, backMs] = stop === 'begin' ? [0, pauseSeconds * 1_000] : [pauseSeconds * 1_000, 0];
   const spy = vi.spyOn(clock, 'nowMs').mockImplementation(() => nowMs() - sleptMs);
   first.aheadMs = -backMs;
   return goOn().finally(() => spy.mockRestore());
 }
 
 it.each([
-  { tokens: 'known', away: 1, early: 'success' },
-  { tokens: 'forgotten', away: awaySeconds, early: 'ServiceUnavailable' },
-])('changes nothing at any of its steps, when tokens are $tokens', ({ tokens, away, early }) =>
+  { tokens: 'known', pauseSeconds: 1, beforeDecision: 'success' },
+  { tokens: 'forgotten', pauseSeconds: awaySeconds, beforeDecision: 'ServiceUnavailable' },
+])('changes nothing when it resumes at any step, when idempotency tokens are $tokens', ({ tokens, pauseSeconds, beforeDecision }) =>
   inBank(async (calm) => {
     const held = await overtaken(calm);
-    await calm.seconds(away);
+    await calm.seconds(pauseSeconds);
     for (const stop of stops) expect(await isKnown(calm, stop), stop).toBe(tokens === 'known');
 
     const answers = await atEach(
-      async (stop) => (await withOneClock(calm, stop, away, held[stop])).error ?? 'success',
+      async (stop) => (await withOneClock(calm, stop, pauseSeconds, held[stop])).error ?? 'success',
     );
 
     expect(answers).toEqual({
-      table: early,
-      begin: early,
-      prepare: early,
-      // The ledger no longer tells how its own try has ended.
+      table: beforeDecision,
+      begin: beforeDecision,
+      prepare: beforeDecision,
+      // The ledger no longer records the outcome of this coordinator's own attempt.
       decide: 'InternalServerError',
       release: 'success',
     });

@@ -1,4 +1,4 @@
-/** A read that takes its time may meet damage when its replica has long been built anew. */
+/** A slow read may detect damage long after the replica that it reads has been rebuilt. */
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { NodeLink } from '../../../src/services/requests/nodeLink.ts';
 import type { Request } from '../../../src/services/requests/requestCodec.ts';
@@ -9,7 +9,9 @@ import type { Calm } from '../calmRegion.ts';
 
 afterEach(() => void vi.restoreAllMocks());
 
-/** The next read of many items waits; gives what has it meet damage. */
+/**
+ * Blocks the next batched read. Returns a function that makes the read fail with a damage error.
+ */
 function holdRead(): () => void {
   let fail = (_: Error): void => undefined;
   const held = new Promise<never>((_, failed) => (fail = failed));
@@ -29,14 +31,14 @@ function askerOf({ region }: Calm): (op: Request['op']) => Promise<unknown> {
 
 describe.each<[string, (slot: number) => Request['op']]>([
   [
-    'a range',
+    'a range read',
     () => ({ kind: 'range', until: 'z', isEventual: true, isReverse: false, itemsMax: 9 }),
   ],
   ['a scrub', (slot) => ({ kind: 'checksum', slot, waitMs: 1_000 })],
-])('damage that %s meets', (_, opAt) => {
+])('damage detected by %s', (_, opAt) => {
   it.each([
-    ['is laid on the replica that was read', false, [1]],
-    ['is not laid on one that was built in its place meanwhile', true, []],
+    ['is attributed to the replica that was read', false, [1]],
+    ['is not attributed to a replica that has replaced it in the meantime', true, []],
   ])('%s', (_, isBuiltAnew, damaged) =>
     inCalmRegion(async (calm) => {
       await calm.region.clientOn('c0', 10_000).client.put('k', 'v');

@@ -1,4 +1,4 @@
-/** What an endpoint begins beside its requests. */
+/** Background tasks that an endpoint starts in addition to serving requests. */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect, it } from 'vitest';
@@ -7,7 +7,7 @@ import { inCalmRegion } from '../calmRegion.ts';
 setFlagsFromString('--expose-gc');
 const collectGarbage = runInNewContext('gc') as () => void;
 
-it('leaves nothing behind in an endpoint that goes on', async () => {
+it('does not retain the result of a finished background task', async () => {
   let outcome: WeakRef<object> | undefined;
   const context = await inCalmRegion(async ({ first, seconds }) => {
     first.context.later(() => {
@@ -18,7 +18,7 @@ it('leaves nothing behind in an endpoint that goes on', async () => {
     await seconds(0.1);
     return first.context;
   });
-  // A WeakRef holds on until the turn in which it was made is over.
+  // A WeakRef keeps its target alive until the current turn of the event loop ends.
   await new Promise((done) => setImmediate(done));
   collectGarbage();
   expect([outcome!.deref(), context.host]).toEqual([undefined, expect.any(String)]);

@@ -4,7 +4,7 @@ import { calmTimes, inCalmRegion } from '../calmRegion.ts';
 import type { Calm } from '../calmRegion.ts';
 import { storageNodes } from '../simulatedRegion.ts';
 
-/** The table metadata adds an eighth. */
+/** The table metadata adds an eighth group. */
 const groups = 7;
 
 const replicasOn = ({ region }: Calm, node: string) => [
@@ -41,7 +41,7 @@ it('leaders spread after a rolling restart, even with two control planes', () =>
     }
     await seconds(22);
     expect(leads(calm)[2], 'a node that has just returned').toBe(0);
-    // A successor that stood second, or waited for a lease, would take longer.
+    // A successor that campaigned second, or waited for a lease to expire, would take longer.
     expect(await write(calm, 20, 12)).toBeLessThan(250);
     expect(leads(calm).sort()).toEqual([2, 3, 3]);
     const settled = ballots(calm);

@@ -1,4 +1,4 @@
-/** Nodes that were taken away stay in the config, and never answer again. */
+/** Decommissioned nodes stay in the config, and never respond again. */
 import { expect, it } from 'vitest';
 import { placedAfter } from '../../../src/storage/placement.ts';
 import { bankTable, createBank } from '../bankCalls.ts';
@@ -8,7 +8,7 @@ import type { Calm } from '../calmRegion.ts';
 const TableName = bankTable;
 const times = { ...calmTimes, left: ['old1', 'old2'] };
 
-/** The name of the error with which a read of a group ends. */
+/** Reads from the group, and returns the name of the error, if any. */
 function errorOf({ region }: Calm, group: number): Promise<string | undefined> {
   const { client } = region.clientOn('reader', 5_000);
   return client.ask(group, 'k', { kind: 'item', isEventual: false }).then(
@@ -17,7 +17,7 @@ function errorOf({ region }: Calm, group: number): Promise<string | undefined> {
   );
 }
 
-it('keep no table from being deleted, and no client from hearing that', () => {
+it('deletes a table and reports its groups as gone despite decommissioned nodes', () => {
   const work = async (calm: Calm): Promise<void> => {
     const { region, endpoints, first, seconds } = calm;
     await endpoints.insist('CreateTable', createBank);
@@ -27,7 +27,7 @@ it('keep no table from being deleted, and no client from hearing that', () => {
     await seconds(10);
     const described = await first.ask('DescribeTable', { TableName });
     const dropped = before.find((group) => !region.groups.includes(group))!;
-    // Of this one nobody says that it was dropped: it may stand on those that are silent.
+    // No node reports this group as dropped, so it might be hosted on the unresponsive nodes.
     const unheard = placedAfter + 1_000;
     expect([described.error, await errorOf(calm, dropped), await errorOf(calm, unheard)]).toEqual([
       ...['ResourceNotFound', 'GroupGone', 'Unavailable'],

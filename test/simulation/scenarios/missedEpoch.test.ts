@@ -10,7 +10,7 @@ import { forceRecovery } from '../operator.ts';
 const replicaOn = ({ region }: Calm, node: string): Replica =>
   region.machine(node).node!.replicas.get(1)!;
 
-/** Cuts a node off from the other nodes. Returns what reconnects it. */
+/** Partitions a node from the other nodes. Returns a function that reconnects it. */
 function isolate({ region }: Calm, node: string): () => void {
   const cuts = region.hosts.flatMap((other) => [
     region.network.cut(node, other),
@@ -19,7 +19,10 @@ function isolate({ region }: Calm, node: string): () => void {
   return () => cuts.forEach((end) => end());
 }
 
-/** Builds a replica on `to`. Returns what makes it a member in place of the one on `out`. */
+/**
+ * Builds a replica on the node `to`. Returns a function that makes it a member in place of the
+ * replica on `out`.
+ */
 async function prepare(calm: Calm, out: string, to: string): Promise<() => Promise<void>> {
   const { region, seconds } = calm;
   const life = region.lifeOn('control');
@@ -63,7 +66,7 @@ it.each([
       region.machine(node).isAway = true;
       region.powerOff(node);
     }
-    // Otherwise the survivor would still get what the lost nodes had sent.
+    // Otherwise the survivor would still receive the messages that the lost nodes had sent.
     region.network.reset(survivor);
     if (restarts) {
       region.kill('l1');

@@ -1,4 +1,7 @@
-/** What keeps a table's writes waiting where processes share logs, links and admission, and no core. */
+/**
+ * What can delay a table's writes when tables share logs, connections and admission control. The
+ * simulator does not model contention for CPU.
+ */
 import { expect, it, vi } from 'vitest';
 import { inCalmRegion } from '../calmRegion.ts';
 import type { Calm } from '../calmRegion.ts';
@@ -6,7 +9,8 @@ import { SeededRandom } from '../seededRandom.ts';
 
 const rate = 50;
 const burstTimes = 5;
-// A few seconds have too few puts for the 99th of a hundred. In 70 a burst spends nearly all that was saved.
+// A few seconds have too few puts for a 99th percentile. In 70 seconds, a burst uses up nearly all
+// burst capacity.
 const [turnSeconds, share] = process.env['BISIM_LONG'] === '1' ? [70, 0.99] : [4, 0.5];
 
 const create = (TableName: string): object => ({
@@ -42,15 +46,18 @@ async function load(calm: Calm, TableName: string, perSecond: number): Promise<L
   return loaded;
 }
 
-/** Of the steady table what a put took; of the other one the share that was throttled. */
-async function beside(calm: Calm, perSecond: number): Promise<{ us: number; throttled: number }> {
+/**
+ * Loads both tables. Returns the put latency of the steady table, and the fraction of the bursting
+ * table's puts that were throttled.
+ */
+async function beside(calm: Calm, perSecond: number): Promise<{ latencyUs: number; throttled: number }> {
   const [own, other] = await Promise.all([
     load(calm, 'steady', rate),
     load(calm, 'bursting', perSecond),
   ]);
   expect(own.throttled).toBe(0);
-  const us = own.tookUs.sort((a, b) => a - b)[Math.floor(share * own.tookUs.length)]!;
-  return { us, throttled: other.throttled / (perSecond * turnSeconds) };
+  const latencyUs = own.tookUs.sort((a, b) => a - b)[Math.floor(share * own.tookUs.length)]!;
+  return { latencyUs, throttled: other.throttled / (perSecond * turnSeconds) };
 }
 
 async function spendSavings({ endpoints, seconds }: Calm): Promise<void> {
@@ -59,7 +66,7 @@ async function spendSavings({ endpoints, seconds }: Calm): Promise<void> {
     await seconds(0.1);
 }
 
-it('slows a table by less than a tenth while another one bursts, and while that is throttled', () =>
+it('slows a table by less than 10% while another table bursts or is throttled', () =>
   inCalmRegion(async (calm) => {
     const { endpoints } = calm;
     for (const endpoint of endpoints.all) {
@@ -73,13 +80,13 @@ it('slows a table by less than a tenth while another one bursts, and while that 
     const admitted = await beside(calm, burstTimes * rate);
     await spendSavings(calm);
     const refused = await beside(calm, burstTimes * rate);
-    console.log(`quantile ${share}: ${usual.us} µs; beside a burst ${admitted.us}, ${refused.us}`);
+    console.log(`quantile ${share}: ${usual.latencyUs} µs; during a burst ${admitted.latencyUs}, ${refused.latencyUs}`);
     expect(admitted.throttled).toBe(0);
     expect(refused.throttled).toBeGreaterThan(0.6);
-    expect(Math.max(admitted.us, refused.us) / usual.us).toBeLessThan(1.1);
+    expect(Math.max(admitted.latencyUs, refused.latencyUs) / usual.latencyUs).toBeLessThan(1.1);
   }));
 
-it('keeps no request of a table in use waiting for its record', () =>
+it('refreshes the record of a table in use before a request has to wait for it', () =>
   inCalmRegion(async ({ endpoints, first, seconds }) => {
     await endpoints.insist('CreateTable', create('steady'));
     const { tables } = first.context;
@@ -88,12 +95,12 @@ it('keeps no request of a table in use waiting for its record', () =>
       await seconds(0.1);
       expect(tables.known('steady')).toBeDefined();
     }
-    // Nobody asks for one that is not used.
+    // The record of an idle table is not refreshed.
     await seconds(3);
     expect(tables.known('steady')).toBeUndefined();
   }));
 
-it('does not take a table for what an answer tells that its own change has overtaken', () =>
+it('does not cache a table record from a response that its own update has overtaken', () =>
   inCalmRegion(async ({ endpoints, first, seconds }) => {
     await endpoints.insist('CreateTable', create('steady'));
     const { tables, items } = first.context;

@@ -1,4 +1,4 @@
-/** Global tables of version 2017.11.29, where a region is slow. */
+/** Global tables of version 2017.11.29 when a region is slow. */
 import { expect, it, vi } from 'vitest';
 import type { Call } from '../../../src/api/global/calls.ts';
 import { ask, create, itemOf, itemsOf, TableName, untilActive, updatesOf } from '../globalCalls.ts';
@@ -18,7 +18,7 @@ async function createEverywhere(world: SeveralRegions): Promise<void> {
   await untilActive(world, world.sites);
 }
 
-/** Calls of one kind wait in a region, until what this gives is called. */
+/** Blocks calls of one kind in a region, until the returned function is called. */
 function hold({ endpoints }: Site, kind: Call['is']): () => void {
   let goOn = (): void => undefined;
   const held = new Promise<void>((done) => (goOn = done));
@@ -32,7 +32,7 @@ function hold({ endpoints }: Site, kind: Call['is']): () => void {
   return goOn;
 }
 
-it('makes no member by a call that comes after its request has failed, and takes that again', () =>
+it('adds no replica through a call that arrives after its request has failed, and accepts a retry', () =>
   inRegions(['east', 'west'], async (world, east, west) => {
     await createEverywhere(world);
     const goOn = hold(west, 'join');
@@ -44,7 +44,7 @@ it('makes no member by a call that comes after its request has failed, and takes
     expect(await attempt()).toBeUndefined();
   }));
 
-it('takes no item for a difference that a new member is still to be sent', () =>
+it('does not count an item that has yet to be sent to a new replica as a difference', () =>
   inRegions(['east', 'west'], async (world, east, west) => {
     await createEverywhere(world);
     await ask(east, 'CreateGlobalTable', joining(east));
@@ -52,7 +52,7 @@ it('takes no item for a difference that a new member is still to be sent', () =>
     const goOn = hold(west, 'merge');
     const ReplicaUpdates = updatesOf('Create', west);
     await ask(east, 'UpdateGlobalTable', { GlobalTableName, ReplicaUpdates });
-    // Two comparisons.
+    // Long enough for two comparisons of the replicas.
     await world.seconds(13);
     const links = world.sites
       .flatMap(({ endpoints }) => endpoints.all)

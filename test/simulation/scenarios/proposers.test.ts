@@ -1,4 +1,7 @@
-/** Proposers of three regions that meet at one item all the time, and lose messages. */
+/**
+ * Proposers in three regions that constantly contend for one item, over a network that loses
+ * messages.
+ */
 import { expect, it } from 'vitest';
 import { accept, init, learn, promise } from '../../../src/protocol/strongTable.ts';
 import type { State } from '../../../src/protocol/strongTable.ts';
@@ -30,7 +33,7 @@ class Region {
   }
 }
 
-it('does a write once where it says so, and never where it says that it has failed', async () => {
+it('applies a write exactly once if it reports success, and never if it reports failure', async () => {
   const [events, random] = [new Events(), new SeededRandom(1)];
   const life = new ProcessLife('all', events, random, { rate: 1, stoodStillUs: 0, setUs: 0 });
   const regions = [new Region(), new Region(), new Region()];
@@ -55,7 +58,7 @@ it('does a write once where it says so, and never where it says that it has fail
       clock: life.clock,
       nowMs: life.wallMs,
     });
-  /** By writes: what each was done to, or why it was not. */
+  /** For each write, the value that it was applied to, or its error. */
   const told = new Map<string, string | Error>();
   const client = async (own: Region, i: number): Promise<void> => {
     for (let nth = 0; nth < 200; nth += 1) {

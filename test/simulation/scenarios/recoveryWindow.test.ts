@@ -1,4 +1,6 @@
-/** How far back a table can be brought, and for how long nodes keep the archive that this needs. */
+/**
+ * How far back a table can be restored, and how long nodes retain the archive that this requires.
+ */
 import { afterEach, expect, it, vi } from 'vitest';
 import { Archive } from '../../../src/storage/archive/archive.ts';
 import { Keeping } from '../../../src/services/node/archiving/keeping.ts';
@@ -35,24 +37,24 @@ const restoreTo = (RestoreDateTime: number): object => ({
   RestoreDateTime,
 });
 
-/** The endpoints' clocks show so many days after that time. */
+/** Sets the endpoints' clocks to `days` days after `fromMs`. */
 function age({ endpoints, first }: Calm, fromMs: number, days: number): void {
   const aheadMs = first.aheadMs + fromMs + days * dayMs - first.context.nowMs();
   for (const endpoint of endpoints.all) endpoint.aheadMs = aheadMs;
 }
 
 it.each([
-  { asked: undefined, backupDays: 35, days: 35 },
-  { asked: 7, backupDays: 35, days: 7 },
-  { asked: 7, backupDays: 3, days: 3 },
+  { requested: undefined, backupDays: 35, days: 35 },
+  { requested: 7, backupDays: 35, days: 7 },
+  { requested: 7, backupDays: 3, days: 3 },
 ])(
-  'restores to the first second of $days days and none before: $asked asked for, $backupDays kept',
-  ({ asked, backupDays, days }) =>
+  'restores to the start of a window of $days days and no earlier: $requested requested, $backupDays retained',
+  ({ requested, backupDays, days }) =>
     inCalmRegion(async (calm) => {
       const { ask, scan } = await recoverableBank(calm);
       for (const { context } of calm.endpoints.all)
         Object.assign(context.archive!, { days: backupDays });
-      await ask('UpdateContinuousBackups', period(asked));
+      await ask('UpdateContinuousBackups', period(requested));
       const items = await scan(TableName);
       await calm.seconds(3);
       const edgeMs = calm.first.context.nowMs();
@@ -61,7 +63,7 @@ it.each([
       age(calm, edgeMs, days);
       const window = windowIn(await ask('DescribeContinuousBackups', { TableName }));
       const { EarliestRestorableDateTime: first, LatestRestorableDateTime: last } = window;
-      expect(window.RecoveryPeriodInDays).toBe(asked ?? 35);
+      expect(window.RecoveryPeriodInDays).toBe(requested ?? 35);
       expect(first).toBeCloseTo(edgeMs / 1_000, 0);
       expect(last).toBeCloseTo(first + (days * dayMs) / 1_000 - 1, 1);
       for (const at of [first - 1, last + 3]) {
@@ -73,7 +75,7 @@ it.each([
     }),
 );
 
-it('reaches back neither before it was switched on, nor to what a shorter period has let go', () =>
+it('does not reach back before recovery was enabled, or to times that a shorter period has discarded', () =>
   inCalmRegion(async (calm) => {
     const beganMs = calm.first.context.nowMs();
     const { ask } = await recoverableBank(calm);
@@ -94,11 +96,11 @@ it('reaches back neither before it was switched on, nor to what a shorter period
 it.each([
   [undefined, 35],
   [3, 3],
-])('nodes with backupDays %s keep the archive of %i days', (backupDays, days) =>
+])('nodes with backupDays %s retain %i days of the archive', (backupDays, days) =>
   inCalmRegion(async (calm) => {
     const { region, first, seconds } = calm;
     const add = vi.spyOn(Archive.prototype, 'add');
-    // No time has passed yet: no node has read it.
+    // No simulated time has passed, so no node has read the config yet.
     Object.assign(region.config, { backupDays });
     const beganMs = first.context.nowMs();
     await recoverableBank(calm);
@@ -109,7 +111,7 @@ it.each([
   }),
 );
 
-it('asks for what is older to leave once an hour for each group, by the wall clock', () => {
+it('requests the removal of old archive segments once an hour for each group, by the wall clock', () => {
   let nowMs = 0;
   const clock = { nowMs: () => nowMs } as Clock;
   const keeping = new Keeping({ clock, wallMs: () => 40 * dayMs + nowMs, keepMs: 35 * dayMs });

@@ -1,4 +1,4 @@
-/** A region is restored from its archive: to a consistent cut, or not at all. */
+/** Restoring a region from its archive either yields a consistent cut or is refused. */
 import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { FilledNode } from '../../../src/services/backup/filledNode.ts';
 import { planRestore } from '../../../src/services/backup/restorePlan.ts';
@@ -45,7 +45,7 @@ const add = (account: string, amount: number): object => ({
   ExpressionAttributeValues: { ':amount': { N: `${amount}` } },
 });
 
-/** Marks are published from the start, and the bank's accounts sum to zero. */
+/** Creates accounts whose balances sum to zero. Completeness marks are published from the start. */
 async function openBank({ region, endpoints }: Calm) {
   const control = region.controls[0]!;
   control.beginMarking(region.objects.storeOf(control.life));
@@ -54,7 +54,7 @@ async function openBank({ region, endpoints }: Calm) {
   return { nowMs: control.life.wallMs, archive: () => new Map(region.objects.all) };
 }
 
-/** Transfers, and pairs of items that come and go together. */
+/** Runs transactions that each transfer money and either create or delete a pair of items. */
 async function trade({ endpoints, seconds }: Calm, forSeconds: number): Promise<void> {
   let isOver = false;
   const clients = [0, 1, 2].map(async (client) => {
@@ -83,7 +83,10 @@ interface Audit {
   readonly index: readonly BankItem[];
 }
 
-/** Starts a region from what was restored, and reads it once it has finished what was under way. */
+/**
+ * Restores a region, starts it, and reads its table and index once it has finished the work that
+ * was in progress.
+ */
 function restore(objects: Objects, request: RestoreRequest): Promise<Audit> {
   const work = async ({ region, endpoints, seconds }: Calm): Promise<Audit> => {
     for (const machine of region.machines.values()) {
@@ -113,7 +116,8 @@ function restore(objects: Objects, request: RestoreRequest): Promise<Audit> {
     const table = await scan({ ConsistentRead: true });
     return { restored, table, index: await scan({ IndexName: 'byMoney' }) };
   };
-  // With the original's seed, new writes would draw its tokens and be taken for retries.
+  // With the original seed, new writes would reuse the original idempotency tokens and be mistaken
+  // for retries.
   return inCalmRegion(work, undefined, 2);
 }
 
@@ -140,7 +144,7 @@ const plan = (objects: Objects, request: RestoreRequest): ReturnType<typeof plan
 
 const timeIn = (error: unknown): number => Date.parse(/through (\S+Z)/.exec(String(error))![1]!);
 
-describe('a region that is lost under transfers, with clocks that disagree', () => {
+describe('a region that is lost during transfers, with clock skew', () => {
   let objects: Objects;
   let [tradeMs, lostMs] = [0, 0];
   const ofTable = 1_000_002;
@@ -161,7 +165,7 @@ describe('a region that is lost under transfers, with clocks that disagree', () 
     ? Array.from({ length: 60 }, (_, i) => 53 * i)
     : [1_000, 1_730];
   it.each(offsets)(
-    'has whole transactions and an equal index %i ms into them',
+    'restores complete transactions and a matching index at %i ms into the transfers',
     async (offsetMs) => {
       const audit = await restore(objects, { atMs: tradeMs + offsetMs });
       expectWhole(audit);
@@ -169,7 +173,7 @@ describe('a region that is lost under transfers, with clocks that disagree', () 
     },
   );
 
-  it('goes back from the time of the loss to the last one that all groups have', async () => {
+  it('falls back from the time of the loss to the latest time that all groups have archived', async () => {
     const audit = await restore(objects, { atMs: lostMs });
     expectWhole(audit);
     expect(audit.table.some((item) => item.money && moneyOf(item) !== 0)).toBe(true);
@@ -178,7 +182,7 @@ describe('a region that is lost under transfers, with clocks that disagree', () 
     expect(audit.restored.provenMs).toBe(audit.restored.atMs);
   });
 
-  it('proves less than it restores, and less still if a mark is lost', async () => {
+  it('proves completeness up to a time before the restore time, and an earlier one if a mark is lost', async () => {
     const atMs = tradeMs + 4_000;
     const { provenMs } = await plan(objects, { atMs });
     expect(atMs - provenMs).toSatisfy((ms: number) => ms > 0 && ms < 10_000);
@@ -187,17 +191,17 @@ describe('a region that is lost under transfers, with clocks that disagree', () 
     expect((await plan(left, { atMs })).provenMs).toBeLessThan(provenMs);
   });
 
-  it('warns of a time before its first write', async () => {
+  it('warns about a restore time before the first write', async () => {
     const { findings } = await plan(objects, { atMs: tradeMs - 86_400_000 });
     expect(findings.warnings).toContainEqual(expect.stringContaining('the region is empty'));
   });
 
-  it('refuses a time long after its archive ends, and names the last one', async () => {
+  it('refuses a time long after the end of the archive, and names the latest restorable time', async () => {
     const error = await plan(objects, { atMs: lostMs + 60_000 }).catch((thrown: unknown) => thrown);
     expect(timeIn(error)).toBe((await plan(objects, latest)).atMs);
   });
 
-  it('refuses to do without any one group, unless a partial restore is allowed', async () => {
+  it('refuses to restore if any one group is missing, unless a partial restore is allowed', async () => {
     for (const { number } of (await plan(objects, latest)).groups) {
       const left = without(objects, (name) => name.startsWith(groupName(number)));
       const lack = new RegExp(`slots 1 to \\d+ of group ${number}\\b`);
@@ -208,7 +212,7 @@ describe('a region that is lost under transfers, with clocks that disagree', () 
     }
   });
 
-  it("refuses an older copy of one group's archive, and names a time that it has", async () => {
+  it("refuses an older copy of one group's archive, and names a time that the copy covers", async () => {
     const older = new Map(without(objects, (name) => name.startsWith(groupName(ofTable))));
     const store = writable(older);
     const whole = new Archive(storeOf(objects));
@@ -223,7 +227,7 @@ describe('a region that is lost under transfers, with clocks that disagree', () 
     expect((await plan(older, { atMs: timeIn(error) })).findings.missing).toEqual([]);
   });
 
-  it('refuses a segment that is gone, and with the flag restores the other groups', async () => {
+  it('refuses to restore if a segment is missing, and restores the other groups if a partial restore is allowed', async () => {
     const segment = [...objects.keys()]
       .filter((name) => name.startsWith(`${groupName(ofTable)}-`))
       .sort()[1]!;
@@ -234,7 +238,7 @@ describe('a region that is lost under transfers, with clocks that disagree', () 
     expect(table.length).toBeGreaterThan(6);
   });
 
-  it('refuses an archive that has lost its marks, or everything', async () => {
+  it('refuses an archive that has lost its completeness marks, or all its objects', async () => {
     const left = without(objects, (name) => name.includes('complete'));
     await expect(plan(left, latest)).rejects.toThrow('its completeness marks');
     await expect(plan(new Map(), { ...latest, allowPartial: true })).rejects.toThrow(
@@ -242,12 +246,12 @@ describe('a region that is lost under transfers, with clocks that disagree', () 
     );
   });
 
-  it('refuses an archive that has lost its marks and its owner, but not its head', async () => {
+  it('refuses an archive that has lost its marks and its owner record, but not its head', async () => {
     const left = without(objects, (name) => !name.startsWith('group-') && name !== headName);
     await expect(plan(left, latest)).rejects.toThrow('its completeness marks');
   });
 
-  it('takes an archive of an earlier version with a warning, but not without its table records', async () => {
+  it('accepts an archive from an earlier version with a warning, unless its table records are missing', async () => {
     const earlier = without(objects, (name) => !name.startsWith('group-'));
     const audit = await restore(earlier, { atMs: tradeMs + 1_000 });
     expect(audit.restored.warnings).toEqual([expect.stringContaining('cannot prove')]);
@@ -258,7 +262,7 @@ describe('a region that is lost under transfers, with clocks that disagree', () 
 });
 
 it.each(['new', 'lost during a restart'])(
-  'refuses an archive that is %s until its first mark, which a planned stop publishes',
+  'refuses an archive that is %s until its first mark, which a graceful stop publishes',
   (kind) =>
     inCalmRegion(async ({ region, endpoints, seconds }) => {
       await endpoints.insist('CreateTable', createBank);
@@ -281,7 +285,7 @@ it.each(['new', 'lost during a restart'])(
     }),
 );
 
-it('rewrites one object while it is idle, and can be restored to any time of that', () =>
+it('rewrites only one object while the region is idle, and can restore to any time in that period', () =>
   inCalmRegion(async (calm) => {
     const { nowMs, archive } = await openBank(calm);
     await calm.seconds(20);
@@ -309,7 +313,7 @@ it('warns that an outage may have delayed the timestamps of acknowledged writes'
     expect(findings.warnings).toEqual([expect.stringContaining('may mean an outage')]);
   }));
 
-it('has no new marks from a control plane that does not know the tables, and says what is newer', () =>
+it('publishes no marks from a control plane that cannot list the tables, and warns about newer writes', () =>
   inCalmRegion(async (calm) => {
     const { region, endpoints, seconds } = calm;
     const { nowMs, archive } = await openBank(calm);
@@ -334,7 +338,7 @@ it('has no new marks from a control plane that does not know the tables, and say
     expect(findings.warnings).toEqual([expect.stringContaining('some groups have writes up to')]);
   }));
 
-it('brings back a table with the writes just before its deletion', async () => {
+it('restores a table with the writes made just before its deletion', async () => {
   const { objects, atMs } = await inCalmRegion(async (calm) => {
     const { nowMs, archive } = await openBank(calm);
     await calm.seconds(12);
@@ -350,7 +354,8 @@ it('brings back a table with the writes just before its deletion', async () => {
   expectWhole(audit);
   expect(audit.table).toContainEqual({ k: { S: 'last' } });
 
-  // As if the region had been upgraded after the deletion: its first mark does not list the table.
+  // Simulate a region that was upgraded after the deletion, so that its first mark does not list
+  // the table.
   const { value: newest } = await new CompleteMarks(storeOf(objects)).upTo(Infinity).next();
   const upgraded = new Map(without(objects, (name) => name.startsWith(marksPrefix)));
   await new CompleteMarks(writable(upgraded)).add(newest);
@@ -359,7 +364,7 @@ it('brings back a table with the writes just before its deletion', async () => {
   expect(findings.warnings).toContainEqual(expect.stringContaining('before its first'));
 });
 
-it('publishes no false mark after a loss that a head in flight survived', () =>
+it('publishes no false mark after an archive loss that an in-flight write of the head survived', () =>
   inCalmRegion(async (calm) => {
     const { nowMs, archive } = await openBank(calm);
     await calm.seconds(15);
@@ -367,7 +372,7 @@ it('publishes no false mark after a loss that a head in flight survived', () =>
     const owner = await new Archive(storeOf(all)).owner();
     for (const name of all.keys()) if (name !== headName) all.delete(name);
     const lostMs = nowMs();
-    // As the first leader to notice the loss would.
+    // Claim the archive, as the first leader to notice the loss would.
     await new Archive(writable(all)).own({ ...owner!, sinceMs: lostMs, marked: false });
     const throughMs = async () => (await new CompleteMarks(storeOf(all)).head())!.throughMs;
     for (let i = 0; i < 60 && (await throughMs()) <= lostMs; i += 1) await calm.seconds(1);
@@ -375,13 +380,13 @@ it('publishes no false mark after a loss that a head in flight survived', () =>
   }));
 
 it.each(['empty', 'older'])(
-  'seeds an %s archive again, and refuses the times that it lost',
+  'reseeds an %s archive, and refuses to restore to the times that were lost',
   async (kind) => {
     const times = { ...calmTimes, limits: { ...usualLimits, cutSlots: 2 } };
     const work = async (calm: Calm) => {
       const { nowMs, archive } = await openBank(calm);
       await calm.seconds(15);
-      const [older, keptMs] = [archive(), nowMs() - 10_000];
+      const [older, retainedMs] = [archive(), nowMs() - 10_000];
       await trade(calm, 1);
       const lostMs = nowMs();
       await calm.seconds(20);
@@ -396,11 +401,11 @@ it.each(['empty', 'older'])(
         objects: archive(),
         groups: calm.region.groups,
         Items: Items as BankItem[],
-        keptMs,
+        retainedMs,
         lostMs,
       };
     };
-    const { objects, groups, Items, keptMs, lostMs } = await inCalmRegion(
+    const { objects, groups, Items, retainedMs, lostMs } = await inCalmRegion(
       work,
       undefined,
       1,
@@ -413,7 +418,7 @@ it.each(['empty', 'older'])(
     expectWhole(audit);
     expect(new Set(audit.table)).toEqual(new Set(Items));
     await expect(restore(objects, { atMs: lostMs })).rejects.toThrow('the archive lacks');
-    const kept = await plan(objects, { atMs: keptMs }).then(
+    const kept = await plan(objects, { atMs: retainedMs }).then(
       () => 'restored',
       () => 'refused',
     );

@@ -1,4 +1,7 @@
-/** What a node keeps of a group that has no use for it any more is given up: nobody would build it anew there. */
+/**
+ * A node discards damaged state of a group that no longer needs the node, because nothing would
+ * ever rebuild that replica there.
+ */
 import { expect, it, vi } from 'vitest';
 import { placedAfter } from '../../../src/storage/placement.ts';
 import { tear } from '../../services/node/tear.ts';
@@ -10,7 +13,7 @@ import type { Machine } from '../machine.ts';
 const isWell = ({ node }: Machine): unknown => [node!.mode, node!.damagedGroups];
 const well = ['up', []];
 
-/** Gives a group of it. */
+/** Creates two tables, and returns a group of the table named `deleted`. */
 async function tableToDelete({ region, endpoints, seconds }: Calm): Promise<number> {
   await endpoints.insist('CreateTable', createBank);
   await endpoints.insist('CreateTable', { ...createBank, TableName: 'deleted' });
@@ -19,7 +22,7 @@ async function tableToDelete({ region, endpoints, seconds }: Calm): Promise<numb
   return Math.max(...region.machine('n1').node!.replicas.keys());
 }
 
-it('is the torn end of a group that it never held', () =>
+it('discards a torn log tail of a group that the node never hosted', () =>
   inCalmRegion(async (calm) => {
     const { region, endpoints, seconds } = calm;
     await tableToDelete(calm);
@@ -37,7 +40,7 @@ it('is the torn end of a group that it never held', () =>
     expect(await region.controls[0]!.split(bankTable, 'A')).toBe(true);
   }));
 
-it('is a damaged replica of a table that was deleted while its node was away', () =>
+it('discards a damaged replica of a table that was deleted while the node was down', () =>
   inCalmRegion(async (calm) => {
     const { region, endpoints, seconds } = calm;
     const number = await tableToDelete(calm);
@@ -55,7 +58,7 @@ it('is a damaged replica of a table that was deleted while its node was away', (
     expect(isWell(machine)).toEqual(well);
   }));
 
-/** The log host stands in for n1; then its process ends, and n1 takes its place again. */
+/** The log replica on l1 replaces n1. Then l1 is killed, and n1 rejoins. Returns the machine l1. */
 async function replacedWhileAway({ region, seconds }: Calm): Promise<Machine> {
   await seconds(5);
   region.kill('n1');
@@ -68,11 +71,11 @@ async function replacedWhileAway({ region, seconds }: Calm): Promise<Machine> {
   return machine;
 }
 
-it('is a damaged log of a group that has got another member, and not before', () =>
+it('discards a damaged log once its group has replaced the member, and not before', () =>
   inCalmRegion(async (calm) => {
     const { region, seconds } = calm;
     const machine = await replacedWhileAway(calm);
-    // No copy of the damaged record is within reach, or it would be repaired.
+    // Make every other copy of the damaged record unreachable, or it would be repaired.
     const others = ['n1', 'n2', 'n3'];
     for (const host of others) region.kill(host);
     region.objects.times = { ...region.objects.times, failing: 1 };
@@ -90,7 +93,7 @@ it('is a damaged log of a group that has got another member, and not before', ()
     expect(isWell(machine)).toEqual(well);
   }));
 
-it('is a member in doubt that was replaced, also once it has waited in vain', () =>
+it('discards an in-doubt member that was replaced, even after its wait has timed out', () =>
   inCalmRegion(async (calm) => {
     const { region, seconds } = calm;
     const machine = await replacedWhileAway(calm);
@@ -105,7 +108,7 @@ it('is a member in doubt that was replaced, also once it has waited in vain', ()
     expect(isWell(machine)).toEqual(well);
   }));
 
-it('keeps its number from new groups, of tables and of splits, as long as it is there', () =>
+it('does not reuse the number of a leftover group for a new table or a split', () =>
   inCalmRegion(async ({ region, endpoints, seconds }) => {
     await seconds(1);
     const remains = vi.spyOn(region.machine('l1').node!.hosting!, 'remains', 'get');

@@ -1,4 +1,4 @@
-/** A node that returns catches up from the items it has. */
+/** A restarted node catches up starting from the items that it already has. */
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { usualLimits } from '../../../src/services/replica/limits.ts';
 import { ItemStore } from '../../../src/storage/items/itemStore.ts';
@@ -7,7 +7,7 @@ import { calmTimes, inCalmRegion } from '../calmRegion.ts';
 import type { Calm } from '../calmRegion.ts';
 import { storageNodes } from '../simulatedRegion.ts';
 
-/** Logs are cut after a few writes, so a replica that starts empty has to copy items. */
+/** Logs are truncated after a few writes, so a replica that starts empty has to copy items. */
 const times = { ...calmTimes, limits: { ...usualLimits, cutSlots: 4 } };
 const keys = 20;
 
@@ -62,7 +62,7 @@ it.each([
 
 it.each([
   ['a few writes come from the retained log', keys, 0],
-  ['too many writes are not retained, and come as items', 10 * keys, 1],
+  ['more writes than the log retains are copied as items', 10 * keys, 1],
 ])('during a restart, %s', (_, writes, copies) => {
   const work = async (calm: Calm): Promise<void> => {
     const meanwhile = async (): Promise<void> => {
@@ -79,7 +79,7 @@ it('a node resumes from a log that is larger than one record', () => {
   const work = async (calm: Calm): Promise<void> => {
     const { region, seconds } = calm;
     await seconds(1);
-    // Without an archive nothing is cut from the log.
+    // Without an archive, the log is never truncated.
     region.objects.times = { ...times.objects, failing: 1 };
     await write(calm, 'x'.repeat(bodyBytesMax / 10), 11);
     region.close('n2');
@@ -92,7 +92,7 @@ it('a node resumes from a log that is larger than one record', () => {
   return inCalmRegion(work, undefined, 1, times);
 });
 
-it('a node that stays away is replaced by the spare node, and the log is cut again', () => {
+it('a node that stays down is replaced by the spare node, and the log is truncated again', () => {
   const work = async (calm: Calm): Promise<void> => {
     await write(calm, 'before');
     calm.region.kill('n2');

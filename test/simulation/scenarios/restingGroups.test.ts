@@ -1,10 +1,13 @@
-/** All groups of a node share one log, whose files go in their order. */
+/**
+ * All groups of a node share one log, whose segment files are deleted in order. An idle group with
+ * unarchived slots would therefore pin every later file.
+ */
 import { expect, it } from 'vitest';
 import { bankTable as TableName, createBank } from '../bankCalls.ts';
 import { inCalmRegion } from '../calmRegion.ts';
 
 it.each(['n1', 'n2', 'n1 n2 n3'])(
-  'keeps no file of a log for groups at rest, after a new start of %s',
+  'pins no log file for idle groups after a restart of %s',
   (hosts) =>
     inCalmRegion(async ({ region, endpoints, seconds }) => {
       await endpoints.insist('CreateTable', createBank);

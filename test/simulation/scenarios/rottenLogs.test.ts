@@ -1,4 +1,4 @@
-/** The logs of all three nodes are damaged at rest, each at another record of the same group. */
+/** The logs of all three nodes are corrupted on disk, in records of the same group. */
 import { expect, it } from 'vitest';
 import { noCopy } from '../../../src/services/control/recovery.ts';
 import { toRecover } from '../../../src/services/control/toRecover.ts';
@@ -25,7 +25,7 @@ const inRegion = (work: (calm: Calm, client: Client) => Promise<void>): Promise<
     times,
   );
 
-/** Each key has its own name for a value. */
+/** Writes each key with its own name as the value, and then corrupts one record on each node. */
 async function writeAndRot(
   { region, seconds }: Calm,
   client: Client,
@@ -62,7 +62,7 @@ function losePower({ region }: Calm): void {
 const readBy = (client: Client): Promise<unknown> =>
   Promise.all(keys.map((key) => client.get(key)));
 
-it('is mended by the nodes as they run, so that they may all start together', () =>
+it('repairs the damage while the nodes run, so that they can all restart together', () =>
   inRegion(async (calm, client) => {
     await writeAndRot(calm, client);
     await calm.seconds(barrierAgeMs / 1_000 + 10);
@@ -73,7 +73,7 @@ it('is mended by the nodes as they run, so that they may all start together', ()
     expect(statuses(calm).flatMap(({ damaged }) => damaged)).toEqual([]);
   }));
 
-it('is told where no archive takes the records, and mended by one start after the other', () =>
+it('reports the damage if the archive is down, and repairs it in a rolling restart', () =>
   inRegion(async (calm, client) => {
     const { region, seconds } = calm;
     await seconds(1);
@@ -99,7 +99,7 @@ it.each([
   { from: 'the other nodes', part: 'body', slots: [4, 5, 6], archives: false },
   { from: 'the archive', part: 'body', slots: [4, 4, 4], archives: true },
   { from: 'the body behind a damaged header', part: 'header', slots: [4, 4, 4], archives: false },
-] as const)('is repaired from $from where all nodes start with it', ({ part, slots, archives }) =>
+] as const)('repairs the damage from $from when all nodes start with it', ({ part, slots, archives }) =>
   inRegion(async (calm, client) => {
     const { region, seconds } = calm;
     await seconds(1);
@@ -116,7 +116,7 @@ it.each([
   }),
 );
 
-it('stops the group where no copy of a record is left, and nothing is given up', () =>
+it('stops the group and discards nothing if no intact copy of a record is left', () =>
   inRegion(async (calm, client) => {
     const { region, seconds } = calm;
     await seconds(1);

@@ -33,7 +33,7 @@ const recordsGroup = ({ first }: Calm): number => first.context.items.groupsOf(t
 const nodesOf = ({ region }: Calm, group: number): readonly string[] =>
   region.hosts.filter((id) => region.machine(id).node?.replicas.has(group));
 
-/** Makes the table records unreadable, and nothing else, until the result is called. */
+/** Makes only the table records unreadable, until the returned function is called. */
 function cutOffRecords(calm: Calm): () => void {
   const [{ ask }, records] = [Client.prototype, recordsGroup(calm)];
   const spy = vi.spyOn(Client.prototype, 'ask');
@@ -62,10 +62,10 @@ it('serves a table whose own group has a quorum after two members of the records
           return members.find((id) => !own.includes(id));
         }),
       );
-      const at = lacking.findIndex((id) => id !== undefined);
-      expect(at).not.toBe(-1);
-      const TableName = names[at]!;
-      const dead = [lacking[at]!, members.find((id) => id !== lacking[at])!];
+      const index = lacking.findIndex((id) => id !== undefined);
+      expect(index).not.toBe(-1);
+      const TableName = names[index]!;
+      const dead = [lacking[index]!, members.find((id) => id !== lacking[index])!];
       for (const id of dead) region.kill(id);
       await seconds(10);
 

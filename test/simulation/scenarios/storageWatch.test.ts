@@ -52,7 +52,7 @@ it('finds a scan that omits uncommitted items', async () => {
   expect(await firstViolation()).toMatch(/a scan of group 1/);
 });
 
-it('finds a slot that is called durable too early', async () => {
+it('finds a slot that is reported as durable too early', async () => {
   vi.spyOn(ItemStore.prototype, 'durable').mockImplementation(function (this: ItemStore, group) {
     return this.applied(group);
   });

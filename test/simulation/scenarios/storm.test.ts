@@ -1,4 +1,6 @@
-/** Whole regions under faults that are drawn anew for every seed; see storm.ts and `npm run storm`. */
+/**
+ * Whole regions under random faults that differ with every seed. See storm.ts and `npm run storm`.
+ */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -20,7 +22,7 @@ function expectJudged(counts: HeldSteps['counts']): void {
 
 describe('a simulated region', () => {
   it.each(seeds)(
-    'loses nothing, serves again and is the same twice, with seed %i',
+    'loses nothing, serves again and is deterministic, with seed %i',
     async (seed) => {
       const { failure, digest } = await storm({ seed });
       expect(failure).toBeUndefined();
@@ -28,9 +30,9 @@ describe('a simulated region', () => {
     },
   );
 
-  // The other faults of a seed take longer than its close calls.
+  // The short tier omits the seed's random faults, which take longer than the targeted ones.
   it.each(isLong ? seeds.slice(0, 1_000) : [first + 1])(
-    'comes through close calls by the steps of the specs, with seed %i',
+    'survives targeted faults, taking only steps that the specs allow, with seed %i',
     async (seed) => {
       const less = !isLong && { only: [], clients: 1 };
       const { failure, held, changes } = await storm({ seed, held: true, aimed: true, ...less });
@@ -40,7 +42,7 @@ describe('a simulated region', () => {
     },
   );
 
-  // So many seeds make a million calls.
+  // 250 seeds make about a million calls.
   it.each(isLong ? seeds.slice(0, 250) : [])(
     'loses nothing while groups split and move, with seed %i',
     async (seed) => {
@@ -48,7 +50,7 @@ describe('a simulated region', () => {
     },
   );
 
-  it('takes writes again after more of them came at once than it remembers', async () => {
+  it('accepts writes again after a burst that exceeded the size of the deduplication table', async () => {
     const { failure, said } = await storm({ seed: 204 });
     expect(failure).toBeUndefined();
     expect(said.map(({ what }) => what)).toContain('the drill lateRequests begins');
@@ -57,10 +59,10 @@ describe('a simulated region', () => {
   it.each([
     [3, 'sleepingLeader', 'which pauses the leader'],
     [6, 'longCut', 'which isolates a node'],
-    [30_219, 'damagedLogs', 'which a blackout of the storm has no part in'],
+    [30_219, 'damagedLogs', 'unaffected by an earlier random blackout'],
     [45_147, 'damagedLogs', 'which leaves a follower in doubt'],
     [46_815, 'rollingRestart', 'before which a disk was slow'],
-  ])('passes with seed %i the drill %s, %s', async (seed, drill) => {
+  ])('with seed %i, passes the drill %s, %s', async (seed, drill) => {
     const { failure, said } = await storm({ seed });
     expect(failure).toBeUndefined();
     expect(said.map(({ what }) => what)).toContain(`the drill ${drill} begins`);
@@ -68,13 +70,13 @@ describe('a simulated region', () => {
 
   it.each([
     [47_271, 'a late request meets a slow clock'],
-    [50_020, 'a late look of a healer meets a member in doubt'],
+    [50_020, 'a healer with an outdated view meets an in-doubt member'],
   ])('passes with seed %i, in which %s', async (seed) => {
     expect((await storm({ seed })).failure).toBeUndefined();
   });
 
   it.each(isLong ? seeds.slice(0, 1_000) : [first + 7])(
-    'takes no step that the specs refuse, with seed %i',
+    'takes no step that the specs reject, with seed %i',
     async (seed) => {
       const { failure, held } = await storm({ seed, held: true });
       expect(failure).toBeUndefined();
@@ -83,15 +85,15 @@ describe('a simulated region', () => {
   );
 });
 
-describe('the bugs that simulated regions are held to', () => {
+describe('the seeded bugs that the simulator must find', () => {
   const table = readFileSync(join(simulator, 'pastBugs.json'), 'utf8');
   const bugs = JSON.parse(table) as { title: string; file: string; find: string }[];
 
-  it.each(bugs)('can be planted: $title', ({ file, find }) => {
+  it.each(bugs)('can be applied: $title', ({ file, find }) => {
     expect(readFileSync(join(simulator, '../..', file), 'utf8').split(find)).toHaveLength(2);
   });
 
-  it('are all that the specs have, but for guards that no region meets, each with its reason', () => {
+  it('exempt only mutants that exist in the specs, each with a reason why no region reaches its guard', () => {
     const never = JSON.parse(readFileSync(join(simulator, 'neverMet.json'), 'utf8')) as {
       mutant: string;
       why: string;

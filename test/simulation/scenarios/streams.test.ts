@@ -28,7 +28,7 @@ async function streamed({ endpoints }: Calm) {
 }
 
 it(
-  'has no gap, nothing twice and all in order, over splits and kills',
+  'delivers every record once and in order, across splits and kills',
   { timeout: 1_800_000 },
   () =>
     inCalmRegion(async (calm) => {
@@ -74,7 +74,7 @@ it(
     }),
 );
 
-it('keeps records for a day, iterators for 15 minutes, and tells who comes later', () =>
+it('retains records for a day and iterators for 15 minutes, and returns an error after that', () =>
   inCalmRegion(async (calm) => {
     const { ask, StreamArn, setClocks, readAll } = await streamed(calm);
     for (const account of 'abcdefgh') await ask('UpdateItem', booking(account, 1, 0));
@@ -109,7 +109,7 @@ it('keeps records for a day, iterators for 15 minutes, and tells who comes later
     expect(await ask('ListStreams', {})).toEqual({ Streams: [] });
   }));
 
-it('tells of an item whose time to live is over that the service has removed it', () =>
+it('attributes the removal of an expired item to the service', () =>
   inCalmRegion(async (calm) => {
     const { ask, readAll } = await streamed(calm);
     const ends = { N: String(Math.floor(calm.first.context.nowMs() / 1_000) - 10) };
@@ -125,7 +125,7 @@ it('tells of an item whose time to live is over that the service has removed it'
     });
   }));
 
-it('is read to its end after its table is deleted, and for a day', () =>
+it('stays readable to its end for a day after its table is deleted', () =>
   inCalmRegion(async (calm) => {
     const { ask, StreamArn, setClocks, readAll } = await streamed(calm);
     const reader = new StreamReader(ask, StreamArn);
@@ -188,11 +188,11 @@ interface Timed {
   readonly dynamodb: { readonly ApproximateCreationDateTime: number };
 }
 
-it('begins at the first record of a time, though writes have overtaken each other', () =>
+it('starts at the first record at or after a timestamp, even if timestamps are out of order', () =>
   inCalmRegion(async (calm) => {
     const { ask, StreamArn } = await streamed(calm);
     for (let i = 0; i < 40; i += 1) {
-      // As a write that has waited for a leader.
+      // Backdate most writes, as if they had waited for a leader.
       calm.first.aheadMs = i % 4 === 1 ? 0 : -5_000;
       await calm.first.ask('UpdateItem', booking('a0', i, 0));
       await calm.seconds(0.5);
@@ -217,7 +217,9 @@ it('begins at the first record of a time, though writes have overtaken each othe
     }
   }));
 
-/** The endpoints reach no group of a table, until what this gives is called. */
+/**
+ * Makes all groups of a table unreachable for the endpoints, until the returned function is called.
+ */
 async function keepFrom({ endpoints, first }: Calm, name: string): Promise<() => void> {
   const { parts = [] } = (await first.context.tables.findMade(name))!;
   const spies = endpoints.all.map(({ context: { items } }) => {
@@ -233,7 +235,7 @@ async function keepFrom({ endpoints, first }: Calm, name: string): Promise<() =>
   return () => spies.forEach((spy) => spy.mockRestore());
 }
 
-it('has its table UPDATING until all groups know of it', () =>
+it('keeps the table UPDATING until all its groups know of the stream change', () =>
   inCalmRegion(async (calm) => {
     const { ask } = await streamed(calm);
     const bringBack = await keepFrom(calm, TableName);
@@ -246,7 +248,7 @@ it('has its table UPDATING until all groups know of it', () =>
     expect(await status()).toHaveProperty('Table.TableStatus', 'ACTIVE');
   }));
 
-it('is trimmed while the groups of another table are away', () =>
+it('is trimmed while the groups of another table are unavailable', () =>
   inCalmRegion(async (calm) => {
     const { ask, setClocks, readAll } = await streamed(calm);
     await ask('CreateTable', { ...createBank, TableName: 'aaa' });

@@ -1,4 +1,4 @@
-/** Global tables that are strongly consistent over three regions. */
+/** Global tables that are strongly consistent across three regions. */
 import { expect, it } from 'vitest';
 import { checkLinearizable, kv } from '../../../conformance/history.ts';
 import type { Operation } from '../../../conformance/history/operation.ts';
@@ -30,10 +30,13 @@ type List = { readonly L: readonly { readonly S: string }[] };
 type Item = { readonly v: List } | undefined;
 const valueOf = (item: Item): string | null => item?.v.L.map(({ S }) => S).join('') ?? null;
 
-/** After these nothing was written. */
+/** Errors that guarantee that nothing was written. */
 const failures = ['ReplicatedWriteConflict', 'ServiceUnavailable'];
 
-/** Appends show every write that is lost, or done twice. */
+/**
+ * Returns a random request. Writes are appends, which reveal any write that is lost or applied
+ * twice.
+ */
 function requestOf(
   world: SeveralRegions,
   k: string,
@@ -93,7 +96,7 @@ async function fault(world: SeveralRegions, i: number): Promise<void> {
 }
 
 it.each(Array.from({ length: isLong ? 20 : 1 }, (_, i) => i + 1))(
-  'is linearizable while regions are cut, endpoints killed and groups split: seed %i',
+  'is linearizable while regions are partitioned, endpoints are killed and groups split: seed %i',
   (seed) =>
     inRegions(
       three,
@@ -124,7 +127,7 @@ it.each(Array.from({ length: isLong ? 20 : 1 }, (_, i) => i + 1))(
   600_000,
 );
 
-it('goes on with a witness where a replica is lost, and ends as one table with every write', () =>
+it('keeps serving with a witness when a replica is lost, and ends as a single table with every write', () =>
   inRegions(three, async (world, east, west, north) => {
     await create(east);
     await ask(east, 'PutItem', itemOf('older', 'kept'));
@@ -156,7 +159,7 @@ it('goes on with a witness where a replica is lost, and ends as one table with e
       refusal(east, 'PutItem', itemOf('older', 'lost')),
     );
     for (const told of await Promise.all(puts)) expect(told).toMatch(/^ServiceUnavailable/);
-    // They do not wait for one another without end.
+    // Queued writes to one item must time out together, not one after another.
     expect(world.nowMs - beganMs).toBeLessThan(25_000);
     world.cuts.clear();
     world.cutOff(west);
@@ -177,7 +180,7 @@ it('goes on with a witness where a replica is lost, and ends as one table with e
     );
   }));
 
-it('serves again from two replicas whose heir is lost before the handover', () =>
+it('serves again from two replicas that are being deleted when their successor is lost before the handover', () =>
   inRegions(three, async (world, east, west, north) => {
     await create(east);
     await replicate(world, east, [west, north], strong);

@@ -1,8 +1,8 @@
-/** Operations that cannot succeed take no room from those of the same client that can. */
+/** Blocked operations do not use up the concurrency limit of a client's other operations. */
 import { expect, it } from 'vitest';
 import { inCalmRegion } from '../calmRegion.ts';
 
-it('reads what is there while writes and strong reads wait for a majority', () =>
+it('serves an eventually consistent read while writes and strong reads wait for a majority', () =>
   inCalmRegion(async ({ region, seconds }) => {
     const { client } = region.clientOn('client', 30_000);
     await client.put('key', 'value');
@@ -16,7 +16,7 @@ it('reads what is there while writes and strong reads wait for a majority', () =
     expect(await client.eventualGet('key', { timeoutMs: 2_000 })).toBe('value');
   }));
 
-it('reads from the leader while writes wait for room on the disks', () =>
+it('serves a strong read while writes wait for disk space', () =>
   inCalmRegion(async ({ region, seconds }) => {
     const { client } = region.clientOn('client', 30_000);
     await client.put('key', 'value');

@@ -1,4 +1,7 @@
-/** Clients of DynamoDB in regions under faults; see tableWorkload.ts and `npm run storm -- --tables`. */
+/**
+ * DynamoDB clients in simulated regions under faults. See tableWorkload.ts and `npm run storm --
+ * --tables`.
+ */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -17,7 +20,7 @@ const first = Number(process.env['BISIM_SEED'] ?? 1);
 const seeds = (length: number): number[] =>
   isLong ? Array.from({ length }, (_, i) => first + i) : [2 * first];
 
-/** Runs seeds, and the shortest of them a second time. */
+/** Runs seeds, and repeats the shortest run to check that it is deterministic. */
 class Storms {
   readonly #optionsOf: (seed: number) => StormOptions;
   #shortest: StormResult | undefined;
@@ -49,7 +52,7 @@ describe('a table in a simulated region', () => {
   }));
 
   it.each(seeds(1_000))(
-    'is as its clients left it, and so are its indexes, with seed %i',
+    'matches what its clients wrote, as do its indexes, with seed %i',
     async (seed) => {
       const { failure, held } = await storms.run(seed);
       expect(failure).toBeUndefined();
@@ -59,23 +62,23 @@ describe('a table in a simulated region', () => {
     },
   );
 
-  it('is the same twice', async () => {
+  it('is deterministic', async () => {
     expect(await storms.isSameTwice()).toBe(true);
   });
 
-  it('is found out where it loses an item after the last call of its clients', async () => {
-    const uneven = vi.spyOn(TableWorkload.prototype, 'uneven');
+  it('fails the check if it loses an item after the last client call', async () => {
+    const uneven = vi.spyOn(TableWorkload.prototype, 'checkConvergence');
     onTestFinished(() => uneven.mockRestore());
     uneven.mockImplementationOnce(async function (this: TableWorkload) {
       const { Items } = await this.endpoints.insist('Scan', { TableName, ConsistentRead: true });
       const [{ k, s }] = Items as [{ k: object; s: object }];
       await this.endpoints.insist('DeleteItem', { TableName, Key: { k, s } });
-      return this.uneven();
+      return this.checkConvergence();
     });
 
     const { failure } = await storm({ seed: 2, tables: true, clients: 1, only: [] });
 
-    expect(failure).toContain('the history of the table is no right one: violation');
+    expect(failure).toContain('the history of the table is invalid: violation');
   });
 });
 
@@ -84,7 +87,7 @@ describe('a bank in a simulated region', () => {
   const storms = new Storms((seed) => ({ seed, ...bank, splits: seed % 2 === 0 }));
 
   it.each(seeds(10_000))(
-    'keeps its money, its order and no lock, by steps of the spec alone, with seed %i',
+    'conserves money, is serializable, leaves no lock and follows the spec, with seed %i',
     async (seed) => {
       const { failure, held } = await storms.run(seed);
       expect(failure).toBeUndefined();
@@ -93,27 +96,27 @@ describe('a bank in a simulated region', () => {
     },
   );
 
-  it('is the same twice', async () => {
+  it('is deterministic', async () => {
     expect(await storms.isSameTwice()).toBe(true);
   });
 });
 
-describe('the bugs that tables in simulated regions are held to', () => {
+describe('the seeded bugs that the table workloads must find', () => {
   const bugs = ['tableBugs.json', 'bankBugs.json', 'disasterBugs.json'].flatMap((name) => {
     const text = readFileSync(join(import.meta.dirname, '..', name), 'utf8');
     return JSON.parse(text) as { title: string; file: string; find: string }[];
   });
 
-  it.each(bugs)('can be planted: $title', ({ file, find }) => {
+  it.each(bugs)('can be applied: $title', ({ file, find }) => {
     const code = readFileSync(join(import.meta.dirname, '../../..', file), 'utf8');
     expect(code.split(find)).toHaveLength(2);
   });
 });
 
-describe('the table that they are held to', () => {
+describe('the reference model of a table', () => {
   const item = (s: number, v: string) => ({ s, n: 0, v });
-  const judged = (...all: readonly (readonly [Call, string, number?])[]): string => {
-    const history = all.map(([value, result, invoke], i): Operation => {
+  const verdictOf = (...calls: readonly (readonly [Call, string, number?])[]): string => {
+    const history = calls.map(([value, result, invoke], i): Operation => {
       const times = { invoke: invoke ?? 2 * i, return: 2 * i + 1 };
       return { process: `p${i}`, op: value.kind, key: 'a', value, status: 'ok', result, ...times };
     });
@@ -125,19 +128,19 @@ describe('the table that they are held to', () => {
   ] as const;
   const all = { kind: 'query', by: 's', isReverse: false } as const;
 
-  it('takes a query of all that was written', () => {
-    expect(judged(...puts, [all, '1::0:one 2::0:two'])).toBe('ok');
+  it('accepts a query that returns all written items', () => {
+    expect(verdictOf(...puts, [all, '1::0:one 2::0:two'])).toBe('ok');
   });
 
-  it('takes a stale query of a beginning, and of nothing else', () => {
-    expect(judged(...puts, [all, '1::0:one', 0])).toBe('ok');
-    expect(judged(...puts, [all, '2::0:two', 0])).toBe('violation');
-    expect(judged(...puts, [all, '1::0:one'])).toBe('violation');
+  it('accepts a stale query only if it returns a prefix of the writes', () => {
+    expect(verdictOf(...puts, [all, '1::0:one', 0])).toBe('ok');
+    expect(verdictOf(...puts, [all, '2::0:two', 0])).toBe('violation');
+    expect(verdictOf(...puts, [all, '1::0:one'])).toBe('violation');
   });
 
-  it('refuses a lost update', () => {
+  it('rejects a lost update', () => {
     const update = { kind: 'update', item: { s: 1, v: 'three' } } as const;
-    expect(judged(...puts, [update, '1::1:three'])).toBe('ok');
-    expect(judged(...puts, [update, '1::1:three'], [update, '1::1:three'])).toBe('violation');
+    expect(verdictOf(...puts, [update, '1::1:three'])).toBe('ok');
+    expect(verdictOf(...puts, [update, '1::1:three'], [update, '1::1:three'])).toBe('violation');
   });
 });

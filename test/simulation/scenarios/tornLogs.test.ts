@@ -1,4 +1,7 @@
-/** A log whose end a power failure has torn bears no new groups. That ends by itself, also where nobody writes. */
+/**
+ * A node whose log tail was torn by a power failure is quarantined and accepts no new groups. The
+ * quarantine ends by itself, even if no client writes.
+ */
 import { expect, it } from 'vitest';
 import { readIdentity } from '../../../src/storage/identity.ts';
 import { tear as tearRecord } from '../../services/node/tear.ts';
@@ -13,7 +16,10 @@ import { storageNodes } from '../simulatedRegion.ts';
 const tornIn = ({ region }: Calm): number =>
   [...region.machines.values()].filter(({ node }) => node?.mode === 'quarantined').length;
 
-/** These machines lose power in the middle of writes, until so many logs are torn. */
+/**
+ * Cuts the power of `hosts` in the middle of writes, repeatedly, until the given number of logs are
+ * torn.
+ */
 async function tear(calm: Calm, hosts: readonly string[], logs: number): Promise<void> {
   const { region, endpoints, seconds } = calm;
   await endpoints.insist('CreateTable', createBank);
@@ -30,7 +36,7 @@ async function tear(calm: Calm, hosts: readonly string[], logs: number): Promise
   }
 }
 
-it('makes tables and splits groups again soon after all machines lost power', () =>
+it('creates tables and splits groups again soon after all machines lost power', () =>
   inCalmRegion(async (calm) => {
     const { region, endpoints } = calm;
     await tear(calm, region.hosts, 2);
@@ -41,7 +47,7 @@ it('makes tables and splits groups again soon after all machines lost power', ()
     await endpoints.insist('Scan', { TableName: 'later' });
   }));
 
-it('waits for no member that was away when its group was made', () =>
+it('does not wait for a member that was down when its group was created', () =>
   inCalmRegion(async (calm) => {
     const away = ['n2', 'l1'];
     await calm.seconds(5);
@@ -53,7 +59,7 @@ it('waits for no member that was away when its group was made', () =>
     expect(error).toBeUndefined();
   }));
 
-/** A table has come and gone, and another one is written to; then the process of n1 ends. */
+/** Creates and deletes one table, writes to another, and then kills n1. */
 async function stoppedAfterDeletion({ region, endpoints, seconds }: Calm): Promise<Machine> {
   await endpoints.insist('CreateTable', createBank);
   await endpoints.insist('CreateTable', { ...createBank, TableName: 'deleted' });
@@ -65,7 +71,7 @@ async function stoppedAfterDeletion({ region, endpoints, seconds }: Calm): Promi
   return region.machine('n1');
 }
 
-it('is whole again where it tells of groups that have ended', () =>
+it('recovers a torn log that contains records of dropped groups', () =>
   inCalmRegion(async (calm) => {
     const machine = await stoppedAfterDeletion(calm);
     await tearRecord(machine.disk);
@@ -76,7 +82,7 @@ it('is whole again where it tells of groups that have ended', () =>
     expect(machine.node!.mode).toBe('up');
   }));
 
-it('is whole again after durable records were lost of which nothing tells the owner', () =>
+it('recovers after losing durable records whose group cannot be identified', () =>
   inCalmRegion(async (calm) => {
     const machine = await stoppedAfterDeletion(calm);
     const name = machine.node!.hosting!.disk;
@@ -86,14 +92,18 @@ it('is whole again after durable records were lost of which nothing tells the ow
     calm.region.start('n1');
     await calm.seconds(1);
     expect(machine.log!.damage[0]).toEqual({ position: expect.any(Number), reason: 'corrupt' });
-    // A member that was meant for the disk as it was may have begun there, and voted.
+    // The disk needs a new id, because a member assigned to the old id may already have started and
+    // voted.
     expect(machine.node!.hosting!.disk).not.toBe(name);
     expect(await readIdentity(machine.disk)).toMatchObject({ hasForgotten: true });
     await calm.seconds(60);
     expect([machine.node!.mode, machine.ready]).toEqual(['up', true]);
   }));
 
-/** One that does not lead is back at once with a torn log; gives whether it is in doubt still. */
+/**
+ * Restarts a follower immediately with a torn log. Returns a function that reports whether it is
+ * still in doubt.
+ */
 async function tornFollower({ region, ground }: BadDay, node: string): Promise<() => boolean> {
   const machine = region.machine(node);
   machine.harmed = true;
@@ -101,7 +111,7 @@ async function tornFollower({ region, ground }: BadDay, node: string): Promise<(
   await tearRecord(machine.disk);
   region.start(node);
   const isInDoubt = (): boolean => machine.node?.hosting?.doubts.replicaOf(1) !== undefined;
-  await ground.reach(isInDoubt, 'no doubt begins');
+  await ground.reach(isInDoubt, 'the follower is not in doubt');
   return isInDoubt;
 }
 
@@ -109,7 +119,7 @@ const followersOf = ({ region }: BadDay): readonly string[] =>
   storageNodes.filter((node) => node !== region.leader);
 
 it.each([1_000, 2_000])(
-  'is taken back by the leader that it had joined, with a pause of one election at a lease of %i ms',
+  'readmits a torn follower under the same leader, pausing for only one election, with a lease of %i ms',
   async (leaseMs) => {
     const rounds = await badDays(
       4,
@@ -134,12 +144,12 @@ it.each([1_000, 2_000])(
   },
 );
 
-it('costs no leader its place where the third disk is full, and reads go on', async () => {
+it('keeps the leader and serves reads when one follower is torn and the disk of the other is full', async () => {
   await badDays(1, async (day) => {
     const { ground, region } = day;
     const [full, torn] = followersOf(day) as [string, string];
     const values = await ground.write();
-    // It would have the full one replaced.
+    // Pause the control planes, which would replace the node with the full disk.
     for (const { life } of region.controls) life.stop();
     const end = ground.befall('fullDisk', full, 60_000_000);
     await ground.reach(() => region.machine(full).node?.mode === 'readOnly', 'no disk is full');

@@ -1,4 +1,4 @@
-/** Transactions on their bad days: a coordinator is held up at a step of the test's choice. */
+/** Transactions under faults. Most tests pause the coordinator at a chosen step. */
 import { describe, expect, it, vi } from 'vitest';
 import { keyOfItem } from '../../../src/api/table/itemKeys.ts';
 import { changeText } from '../../../src/item/change.ts';
@@ -28,15 +28,18 @@ import {
 const hourMs = 3_600_000;
 const conflict = { Code: 'TransactionConflict', Message: 'Transaction is ongoing for the item' };
 
-/** Just after where the two groups begin: nearly all that they have goes to the children. */
+/**
+ * Splits both groups just after the start of their ranges, so that nearly all items move to the
+ * children.
+ */
 async function splitBoth({ region }: Calm): Promise<void> {
   for (const at of ['--0', 'V-0'])
     expect(await region.controls[0]!.split(TableName, at)).toBe(true);
 }
 
-describe('beside a transaction that is prepared', () => {
+describe('while a transaction is prepared', () => {
   it(
-    'others are refused at once, and single reads see what was',
+    'conflicting requests are rejected immediately, and plain reads see the old state',
     inBank(async (calm) => {
       const { second } = calm;
       const goOn = await heldAt('decide', calm);
@@ -67,7 +70,7 @@ describe('beside a transaction that is prepared', () => {
   );
 
   it(
-    'groups split, and its locks go with their items',
+    'groups can split, and its locks move with their items',
     inBank(async (calm) => {
       const goOn = await heldAt('decide', calm);
       await splitBoth(calm);
@@ -81,7 +84,7 @@ describe('beside a transaction that is prepared', () => {
   );
 
   it(
-    'an index is made, and has what it commits',
+    'an index can be created, and includes the committed writes',
     inBank(async (calm) => {
       const goOn = await heldAt('decide', calm);
       const Create = { ...createBank.GlobalSecondaryIndexes[0], IndexName: 'later' };
@@ -101,7 +104,7 @@ describe('beside a transaction that is prepared', () => {
   );
 
   it(
-    'one of its tables is deleted, and the other gets its part',
+    'one of its tables can be deleted, and the other table still gets its writes',
     inBankBeyondSpec(async (calm) => {
       await calm.endpoints.insist('CreateTable', { ...createBank, TableName: 'other' });
       const Put = { TableName: 'other', Item: { k: { S: 'a' } } };
@@ -117,7 +120,7 @@ describe('beside a transaction that is prepared', () => {
 });
 
 it(
-  'reads again where a transaction has passed between two of its items',
+  'retries a transactional read if a transaction commits between the reads of two items',
   inBank(async ({ first, second }) => {
     const { steps } = first.context.transactions;
     const ask = steps.ask.bind(steps);
@@ -129,7 +132,7 @@ it(
   }),
 );
 
-it.each(['before', 'after'])('reads again what is written %s a split between its rounds', (when) =>
+it.each(['before', 'after'])('retries a transactional read of items that are written %s a split between its two rounds', (when) =>
   inBank(async (calm) => {
     const goOn = await heldAt('confirm', calm, audit);
     if (when === 'after') await splitBoth(calm);
@@ -140,7 +143,7 @@ it.each(['before', 'after'])('reads again what is written %s a split between its
 );
 
 it(
-  'begins anew where its prepares come after a sweep, and after a split',
+  'starts over if its prepares arrive after a sweep and a split',
   inBank(async (calm) => {
     const goOn = await heldAt('prepare', calm);
     await calm.seconds(10);
@@ -152,7 +155,7 @@ it(
 );
 
 it(
-  'keeps a token for ten minutes, whatever clocks say and whoever restarts',
+  'retains an idempotency token for ten minutes, despite clock skew and restarts',
   inBank(async ({ first, second, seconds }) => {
     second.aheadMs = hourMs;
     await first.ask('TransactWriteItems', transfer);
@@ -174,7 +177,7 @@ it(
 );
 
 it(
-  'leaves the write capacity to others where a request comes again under its token',
+  'consumes no write capacity for a request that is repeated with the same idempotency token',
   inBank(async ({ endpoints, first }) => {
     first.more = () => ({ admission: { isHeld: true } });
     first.kill();
@@ -185,13 +188,13 @@ it(
       KeySchema: createBank.KeySchema,
       ProvisionedThroughput: { ReadCapacityUnits: 1, WriteCapacityUnits: 1 },
     });
-    // It consumes 60 units of 300.
+    // One write of this item consumes 60 of the 300 available units.
     const Item = { k: { S: 'a' }, text: { S: 'x'.repeat(30_000) } };
     const TransactItems = [{ Put: { TableName: 'small', Item } }];
     for (let i = 0; i < 8; i += 1)
       await first.ask('TransactWriteItems', { TransactItems, ClientRequestToken: 'again' });
     expect(await first.ask('TransactWriteItems', { TransactItems })).toEqual({ json: {} });
-    // Each time it reads for 16 units.
+    // Each repetition consumes 16 read units.
     for (let i = 0; i < 20; i += 1)
       await first.ask('TransactWriteItems', { TransactItems, ClientRequestToken: 'again' });
     const { error } = await first.ask('GetItem', { TableName: 'small', Key: { k: Item.k } });
@@ -200,7 +203,7 @@ it(
 );
 
 it(
-  'admits a transaction that costs its partition more than a second, and has it paid afterwards',
+  'admits a transaction that exceeds one second of partition capacity, and charges the debt afterwards',
   inBank(async ({ first, seconds }) => {
     first.more = () => ({ admission: { isHeld: true } });
     first.kill();
@@ -212,7 +215,7 @@ it(
     const write = async () => (await first.ask('TransactWriteItems', { TransactItems })).error;
     expect([await write(), await write()]).toEqual([undefined, 'TransactionCanceled']);
     await seconds(10);
-    // Reads have the same clock as what is owed for writes.
+    // Reads advance the same clock that pays off the write debt.
     for (const { Put } of TransactItems)
       await first.ask('GetItem', { TableName, Key: { k: Put.Item.k }, ConsistentRead: true });
     expect(await write()).toBeUndefined();
@@ -220,7 +223,7 @@ it(
 );
 
 it(
-  'takes nothing from a table for transactions that another one has throttled',
+  'consumes no capacity of one table for transactions that another table throttles',
   inBank(async ({ endpoints, first }) => {
     first.more = () => ({ admission: { isHeld: true } });
     first.kill();
@@ -232,7 +235,7 @@ it(
         KeySchema: createBank.KeySchema,
         ProvisionedThroughput: { ReadCapacityUnits: 1, WriteCapacityUnits: 1 },
       });
-    // It consumes 60 units of 300.
+    // One write of this item consumes 60 of the 300 available units.
     const Item = { k: { S: 'a' }, text: { S: 'x'.repeat(30_000) } };
     const writeTo = (...names: string[]) =>
       first.ask('TransactWriteItems', {
@@ -245,7 +248,7 @@ it(
 );
 
 it(
-  'tells the ledger of its end with the next transaction, or a moment later',
+  'sends the finish step to the ledger with the next transaction, or shortly afterwards',
   inBank(async ({ first, seconds }) => {
     const { items, transactions } = first.context;
     await first.ask('TransactWriteItems', { TransactItems: [claim('c', 'd')] });
@@ -260,7 +263,7 @@ it(
     await first.ask('TransactWriteItems', transfer);
     await seconds(0.01);
     expect(finishes()).toEqual([]);
-    // Its token leads to the same group.
+    // The same idempotency token maps to the same ledger group.
     await first.ask('TransactWriteItems', transfer);
     expect(finishes()).toMatchObject([[{ is: 'finish' }, { is: 'begin' }]]);
     await first.ask('TransactWriteItems', { TransactItems: [giveUp('c', 'd')] });
@@ -270,10 +273,11 @@ it(
   }),
 );
 
-it.each([100, hourMs])('commits at the first try with clocks that are wrong by ± %i ms', (skewMs) =>
+it.each([100, hourMs])('commits on the first attempt with a clock skew of ± %i ms', (skewMs) =>
   inBank(async ({ endpoints, first, second }) => {
     [first.aheadMs, second.aheadMs] = [skewMs, -skewMs];
-    // The worst for stamps: items come and go, so that all of a group share one.
+    // The worst case for timestamps: items are created and deleted, so all items of a group share
+    // one timestamp floor.
     const client = async (name: string): Promise<void> => {
       for (let i = 0; i < 50; i += 1) {
         const action = i % 2 === 0 ? claim : giveUp;
@@ -286,13 +290,13 @@ it.each([100, hourMs])('commits at the first try with clocks that are wrong by �
       (sum, { context }) => sum + context.transactions.coordinator.counts.late,
       0,
     );
-    console.log(`± ${skewMs} ms: ${late} further tries for 400 transactions`);
+    console.log(`± ${skewMs} ms: ${late} extra attempts for 400 transactions`);
     expect(late).toBeLessThanOrEqual(40);
   })(),
 );
 
 it(
-  'frees a lock that the ledger knows nothing of, as a restore may leave one',
+  'releases a lock that the ledger does not know, such as one left by a restore',
   inBankBeyondSpec(async ({ first, seconds }) => {
     const { tables, transactions } = first.context;
     const key = keyOfItem(await tables.get(TableName), new Map([['k', { type: 'S', value: 'a' }]]));

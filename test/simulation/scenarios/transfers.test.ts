@@ -1,4 +1,6 @@
-/** Exports, imports and bulk puts, while endpoints are killed, groups split and tables go. */
+/**
+ * Exports, imports and bulk puts, while endpoints are killed, groups split and tables are deleted.
+ */
 import { gunzipSync } from 'node:zlib';
 import { expect, it, vi } from 'vitest';
 import { removeAged } from '../../../src/api/maintenance/ageing.ts';
@@ -24,7 +26,10 @@ const bulkOf = {
   OutputS3Configuration: { S3Bucket: 'reports', OutputType: ['ERROR'] },
   MaxWriteRequestUnits: 1_024,
 };
-/** The description in an answer: it names its job to `Describe…`, too. */
+/**
+ * Extracts the job description from a response. It contains the job's ARN, so it also serves as a
+ * `Describe…` request.
+ */
 const toldIn = (answer: Told): Told => Object.values(answer)[0] as Told;
 
 function putItems({ region }: Calm, file: string, count: number, text = ''): void {
@@ -47,7 +52,7 @@ function killAll({ endpoints }: Calm): void {
   }
 }
 
-it('exports a table that is deleted meanwhile, by endpoints that are killed meanwhile', () =>
+it('completes an export while its table is deleted and the endpoints are killed', () =>
   inCalmRegion(async (calm) => {
     const { ask, until, scan } = await recoverableBank(calm);
     const items = await scan(TableName);
@@ -71,7 +76,7 @@ it('exports a table that is deleted meanwhile, by endpoints that are killed mean
     expect((await calm.first.ask('DescribeExport', job)).error).toBe('ExportNotFound');
   }));
 
-it('exports the changes of a period, over a split', () =>
+it('exports the changes of a period that includes a split', () =>
   inCalmRegion(async (calm) => {
     const { ask, until } = await recoverableBank(calm);
     const now = (): number => calm.first.context.nowMs() / 1_000;
@@ -118,7 +123,7 @@ it('exports the changes of a period, over a split', () =>
     }
   }));
 
-it('goes on with an import where killed endpoints left it, and counts each item once', () =>
+it('resumes an import after the endpoints are killed, and counts each item once', () =>
   inCalmRegion(async (calm) => {
     const { ask, until, scan } = await recoverableBank(calm);
     putItems(calm, 'a', 300);
@@ -139,7 +144,7 @@ it('goes on with an import where killed endpoints left it, and counts each item 
     });
   }));
 
-it('ends an import and a bulk put whose tables are deleted', () =>
+it('stops an import and a bulk put whose tables are deleted', () =>
   inCalmRegion(async (calm) => {
     const { ask, until } = await recoverableBank(calm);
     putItems(calm, 'a', 10);
@@ -157,7 +162,7 @@ it('ends an import and a bulk put whose tables are deleted', () =>
     await until('ListTables', {}, '[]');
   }));
 
-it('goes on with a fifth job at another endpoint while one is at four', () =>
+it('runs a fifth job on another endpoint while one endpoint runs four', () =>
   inCalmRegion(async (calm) => {
     const { ask } = await recoverableBank(calm);
     // Each job takes six seconds.
@@ -172,7 +177,7 @@ it('goes on with a fifth job at another endpoint while one is at four', () =>
     }
   }));
 
-it('holds a bulk put to its rate, and stops one that is cancelled', () =>
+it('limits a bulk put to its rate, and stops it when it is cancelled', () =>
   inCalmRegion(async (calm) => {
     const { ask, until } = await recoverableBank(calm);
     for (const file of 'abcdefgh') putItems(calm, file, 16, 'x'.repeat(31 << 10));
@@ -183,7 +188,7 @@ it('holds a bulk put to its rate, and stops one that is cancelled', () =>
       Action: 'dynamodb:PutItem',
       Resource: ResourceArn,
     };
-    // It is an action of its own.
+    // A bulk put is a separate action, so a policy that denies PutItem does not stop it.
     await ask('PutResourcePolicy', {
       ResourceArn,
       Policy: JSON.stringify({ Statement: [denied] }),
@@ -222,7 +227,7 @@ it('stops a cancelled bulk put within seconds while it waits for capacity', () =
     );
   }));
 
-it('puts nothing into a new table of the name where an endpoint goes on with a job that is done', () =>
+it('writes nothing to a new table of the same name when a paused endpoint resumes a finished job', () =>
   inCalmRegion(async (calm) => {
     const { endpoints, first, second, seconds } = calm;
     const ask = (operation: string, request: object, at = second): Promise<Told> =>
@@ -251,7 +256,7 @@ it('puts nothing into a new table of the name where an endpoint goes on with a j
     expect(await count()).toBe(0);
   }));
 
-it('does not complete an import that failed, where its endpoint ends before it has told so', () =>
+it('does not complete a failed import whose endpoint dies before it records the failure', () =>
   inCalmRegion(async (calm) => {
     const { first, second, seconds } = calm;
     for (const file of 'ab') putItems(calm, file, 20);

@@ -1,4 +1,4 @@
-/** Splits on bad days: every item is there afterwards, once, and can be written. */
+/** Splits under faults. Afterwards every item must exist exactly once and be writable. */
 import { expect, it } from 'vitest';
 import { placeAfter } from '../../../src/storage/placement.ts';
 import { bankTable as TableName, booking, createBank } from '../bankCalls.ts';
@@ -28,20 +28,20 @@ const keepsItems = (
     expect(await scan()).toMatchObject({ Count: 30 });
   });
 
-it.each(nodes)('splits while %s is down, which then stands in for another', (node) =>
+it.each(nodes)('splits while %s is down, and that node later forms a quorum when another fails', (node) =>
   keepsItems(async ({ region, seconds }, split) => {
     const done = split();
     region.powerOff(node);
     const isSplit = await done;
     region.start(node);
     await seconds(20);
-    // Where a log replica took its place first, the group has refused.
+    // The group rejects the split if a log replica has replaced the node first.
     expect(isSplit || (await split())).toBe(true);
     region.powerOff(nodes.find((each) => each !== node)!);
   }),
 );
 
-it('replaces a member that missed a split in the child first', () =>
+it('replaces a member that missed a split in the child before it does so in the parent', () =>
   keepsItems(async ({ region, seconds }) => {
     const replicasOn = (node: string) => region.machine(node).node!.replicas;
     const { size } = replicasOn('n1');
@@ -63,7 +63,7 @@ it('replaces a member that missed a split in the child first', () =>
     region.start(away);
   }));
 
-it.each([4, 8, 12, 16, 20, 24, 28])('goes on where all lose power %i ms into a split', (ms) =>
+it.each([4, 8, 12, 16, 20, 24, 28])('recovers when all nodes lose power %i ms into a split', (ms) =>
   keepsItems(async ({ region, seconds }, split) => {
     const done = split();
     expect(await Promise.race([done, seconds(ms / 1_000)])).toBeUndefined();
@@ -74,12 +74,12 @@ it.each([4, 8, 12, 16, 20, 24, 28])('goes on where all lose power %i ms into a s
   }),
 );
 
-it('refuses a split before it takes a number where a copy is missing, and says what to do', () =>
+it('refuses a split while a replica is missing, without using up a group number, and says what to do', () =>
   inCalmRegion(async ({ endpoints, region, seconds }) => {
     await endpoints.insist('CreateTable', createBank);
     await endpoints.insist('UpdateItem', booking('a', 1, 0));
     const { splitter } = region.controls[0]!;
-    // No leader was seen a moment ago: it looks again.
+    // Given statuses that show no leader, the splitter fetches them again.
     const { child } = await splitter.split(TableName, undefined, []);
     region.powerOff('n2');
     await seconds(15);
@@ -91,7 +91,7 @@ it('refuses a split before it takes a number where a copy is missing, and says w
     expect(await splitter.split(TableName)).toMatchObject({ child: child + 1 });
   }));
 
-it('keeps no write of a key waiting for longer than 100 ms', () =>
+it('delays no write by more than 100 ms', () =>
   inCalmRegion(async ({ endpoints, region, first, seconds }) => {
     await endpoints.insist('CreateTable', createBank);
     await endpoints.insist('UpdateItem', booking('a', 0, 0));
@@ -114,7 +114,7 @@ it('keeps no write of a key waiting for longer than 100 ms', () =>
     expect(longestUs).toBeLessThanOrEqual(100_000);
   }));
 
-it('leaves no group of a table that is deleted at any moment of a split', () =>
+it('leaves no group behind when a table is deleted at any point of a split', () =>
   inCalmRegion(async ({ endpoints, region, seconds }) => {
     const made = async (): Promise<void> => {
       await endpoints.insist('CreateTable', createBank);

@@ -1,4 +1,7 @@
-/** A vector index follows its table through splits, kills, a backfill and a restore: searches are held to a plain list. */
+/**
+ * A vector index stays consistent with its table through splits, kills, a backfill and a restore.
+ * Search results are compared with a brute-force search.
+ */
 import { expect, it } from 'vitest';
 import { placeAfter } from '../../../src/storage/placement.ts';
 import { inCalmRegion } from '../calmRegion.ts';
@@ -29,7 +32,10 @@ interface Result {
   readonly Score: number;
 }
 
-/** Whole numbers, so that every score is exact. */
+/**
+ * Writes random vectors, and keeps a reference copy. Components are integers, so that every score
+ * is exact.
+ */
 class Points {
   readonly #calm: Calm;
   readonly #random = new SeededRandom(1);
@@ -62,7 +68,10 @@ class Points {
     }
   }
 
-  /** Once it has caught up. */
+  /**
+   * Retries a search until the index has caught up, and compares the result with the reference
+   * copy.
+   */
   async expectFound(name: string, IndexName: string, TopK: number): Promise<void> {
     const sought = this.#vector();
     const score = (vector: readonly number[]): number =>
@@ -81,7 +90,7 @@ class Points {
   }
 }
 
-it('finds the nearest items whatever befell their table', { timeout: 300_000 }, () =>
+it('finds the nearest items after splits, kills, a backfill and a restore', { timeout: 300_000 }, () =>
   inCalmRegion(async (calm) => {
     const ask = calm.endpoints.insist.bind(calm.endpoints);
     const points = new Points(calm);
