@@ -15,7 +15,7 @@ interface Version {
 const keyText = (key: string): string => Buffer.from(key).toString('latin1');
 
 export class ChosenLog {
-  /** The slot of the parent after which this log begins, or 0. */
+  /** The parent's slot after which this log starts, or 0 if the group has no parent. */
   readonly base: number;
   readonly #commands: Command[] = [];
   readonly #versions = new Map<string, Version[]>();
@@ -89,7 +89,10 @@ export class ChosenLogs {
     return log;
   }
 
-  /** The first replica that applies a slot defines it. Returns how a later one disagrees. */
+  /**
+   * The first replica that applies a slot defines it. Returns a violation if a later replica
+   * applies a different command.
+   */
   apply(group: number, first: number, commands: readonly Command[]): string | undefined {
     const log = this.of(group);
     for (const [index, command] of commands.entries()) {

@@ -1,6 +1,7 @@
 /**
- * Checks that every item store holds the chosen log, applied up to the slot that the store claims: in
- * each read, in each synced batch, and in full after it opens, forks or installs a copy.
+ * Checks that every item store equals the chosen log, applied up to the slot that the store
+ * reports. It checks each read and each synced batch, and scans a whole group after the store
+ * opens, forks or installs a copy.
  */
 import { sparesAfter } from '../../../src/storage/items/extent.ts';
 import { bytesOf, ItemsDamaged, latin1Of } from '../../../src/storage/items/itemCodec.ts';
@@ -13,7 +14,7 @@ import type { Spies } from './spies.ts';
 import { StoredItems, unlessDamaged } from './storedItems.ts';
 import type { Entry } from './storedItems.ts';
 
-/** The share of applied batches after which a range of the group is scanned. */
+/** The fraction of applied batches after which a range of the group is scanned. */
 const scannedShare = 0.05;
 
 interface Watched {
@@ -37,7 +38,7 @@ export class ItemWatch {
   readonly #random: SeededRandom;
   readonly #engines = new WeakMap<Engine, Watched>();
   readonly #hosts = new Map<string, StoredItems>();
-  /** These wait for the end of the event, because a split is applied before its fork. */
+  /** Scans are deferred to the end of the event, because a split is applied before its fork. */
   readonly #scans: Scan[] = [];
 
   constructor(spies: Spies, chosen: ChosenLogs, random: SeededRandom) {
@@ -63,7 +64,7 @@ export class ItemWatch {
     return unlessDamaged(() => this.#hosts.get(host)?.slotOf(group));
   }
 
-  /** To be called after each event. */
+  /** Runs the deferred scans. Call this after each event. */
   look(): void {
     for (let scan; (scan = this.#scans.pop()) !== undefined;) void this.#scan(scan);
   }
@@ -115,7 +116,7 @@ export class ItemWatch {
       const [text, slot] = [latin1Of(key), store.applied(group)];
       const expected = this.#chosen.of(group).valueAt(text, slot);
       const isRight = found === undefined ? !expected : expected?.equals(bytesOf(found));
-      // Without a slot the store claims nothing: a copy may be half installed.
+      // At slot 0 the store guarantees nothing, because a copy may be half installed.
       if (isRight !== true && slot > 0)
         this.#spies.failure ??= `the item store of ${watched.host}: group ${group} reads ${JSON.stringify(text)} wrongly at slot ${slot}`;
       return found;
@@ -142,7 +143,7 @@ export class ItemWatch {
     for (const group of store.groups) scan(group);
   }
 
-  /** Reads a range through a snapshot, in either direction and in batches of any size, and key by key. */
+  /** Reads a range key by key, and through a snapshot with a random direction and batch size. */
   async #scan({ store, watched, group, isWhole }: Scan): Promise<void> {
     if (watched.isClosed || store.applied(group) === 0) return;
     const [log, random] = [this.#chosen.of(group), this.#random];
@@ -162,7 +163,8 @@ export class ItemWatch {
     const expected = keys.filter((key) => log.valueAt(key, slot) !== undefined);
     if (range.reverse) expected.reverse();
     try {
-      // Callers check a key's owner first: until its commit ends, a parent still finds what it gave away.
+      // Skip moved keys. A parent still returns them until its commit finishes, and real callers
+      // check a key's owner first.
       for (const key of keys) if (!log.hasMoved(key, slot)) store.value(group, bytesOfKey(key));
       const found: string[] = [];
       for await (const { key, value } of snapshot.items(range)) {

@@ -1,6 +1,7 @@
 /**
- * Checks that a replica would restart as what it has persisted, without waiting for a crash. The
- * records that remain in each node's log are added up as a start does, and compared with the replica.
+ * Checks, without waiting for a crash, that a replica would restart with the state that it has
+ * persisted. The records that remain in each node's log are replayed as at startup, and the result
+ * is compared with the running replica.
  */
 import type { State } from '../../../src/protocol/membership/state.ts';
 import { restart } from '../../../src/protocol/membership/recovery.ts';
@@ -26,13 +27,16 @@ import type { Spies } from './spies.ts';
 
 /** A group is compared after this many appended slots, and after every other kind of record. */
 const appendsMax = 16;
-/** Decoding more than this costs too much. Lowered thresholds let small logs take the same paths. */
+/**
+ * Decoding more than this is too slow. Runs with lowered thresholds exercise the same code with
+ * small logs.
+ */
 const unreadBytesMax = 512 << 10;
 
 interface LoggedRecord {
   readonly kind: number;
   readonly body: Uint8Array;
-  /** Infinity until it is durable. */
+  /** Infinity until the record is durable. */
   position: number;
   isRefused: boolean;
 }
@@ -57,7 +61,7 @@ class GroupRecords {
     return this.#records.slice(this.#read).reduce((bytes, { body }) => bytes + body.length, 0);
   }
 
-  /** Throws if the records do not fit together. */
+  /** Throws if the records are inconsistent. */
   read(): ImageReader {
     for (const record of this.#records.slice(this.#read))
       if (!record.isRefused) this.#reader.add(record);
@@ -74,7 +78,7 @@ class Journal {
   note({ group, kind, body }: LogEntry, position = Infinity): LoggedRecord {
     const records = this.groups.get(group) ?? new GroupRecords();
     this.groups.set(group, records);
-    // A fault may flip a bit of the caller's buffer.
+    // Copy the body, because a fault may flip a bit in the caller's buffer.
     const record = { kind, body: Buffer.from(body), position, isRefused: false };
     records.add(record);
     if (kind !== recordKinds.append || (records.appends += 1) % appendsMax === 0)
@@ -112,7 +116,7 @@ class Journal {
 function notChosen({ log }: GroupImage, through: number, chosen: ChosenLog): string | undefined {
   for (let slot = log.base + 1; slot <= through; slot += 1)
     if (slot > log.length || !chosen.has(slot, log.at(slot)))
-      return `slot ${slot} wrongly taken for chosen`;
+      return `slot ${slot} wrongly treated as chosen`;
   return undefined;
 }
 
@@ -125,7 +129,10 @@ function wrongLog({ promised, logBallot, log }: GroupImage, state: State): strin
   return undefined;
 }
 
-/** Without the configuration, the image is that of the group's first members. */
+/**
+ * An image without a configuration belongs to the group's initial members, so there is nothing to
+ * compare.
+ */
 function wrongMembers(image: GroupImage, state: State): string | undefined {
   const first = image.configuration;
   if (first === undefined) return undefined;
@@ -136,7 +143,7 @@ function wrongMembers(image: GroupImage, state: State): string | undefined {
   return is === should ? undefined : `the members ${is} instead of ${should}`;
 }
 
-/** A retry of a write whose slot was dropped is recognized only by its token. */
+/** A retry of a write whose slot was truncated can be recognized only by its idempotency token. */
 function lostToken({ log, tokens }: GroupImage, { calls }: Replica): string | undefined {
   const slots = new Map(tokens.map(({ token, slot }) => [token, slot]));
   const lost = calls.tokens.through(log.base).find(({ token, slot }) => slots.get(token) !== slot);
@@ -156,7 +163,7 @@ export class RecoveryWatch {
   readonly #items: ItemWatch;
   readonly #machines: readonly Machine[];
   readonly #objects: ReadonlyMap<string, Buffer>;
-  /** By group: the last slot that was seen in the archive. */
+  /** For each group, the last slot that was seen in the archive. */
   readonly #archived = new Map<number, number>();
   readonly #journals = new WeakMap<Log, Journal>();
 
@@ -179,7 +186,7 @@ export class RecoveryWatch {
     });
   }
 
-  /** To be called after each event. */
+  /** Checks the groups whose records have changed. Call this after each event. */
   look(): void {
     for (const machine of this.#machines) {
       const { log, node, runs, id } = machine;
@@ -232,7 +239,10 @@ export class RecoveryWatch {
     return base <= last ? undefined : `no slot up to ${base}, though the archive ends at ${last}`;
   }
 
-  /** The stored items must reach the log's first slot, unless a parent's log can fork them again. */
+  /**
+   * The stored items must reach the log's first slot, unless they can be forked again from the
+   * parent's log.
+   */
   #gap({ id }: Machine, { group, lasting }: Replica, { log }: GroupImage): string | undefined {
     const isNewChild = log.base === this.#chosen.of(group).base;
     const slot = this.#items.storedSlot(id, group) ?? log.base;

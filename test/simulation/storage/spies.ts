@@ -1,4 +1,7 @@
-/** Replaces methods for the length of one simulated run, and collects what the replacements find. */
+/**
+ * Wraps methods for the duration of one simulation run, and collects the violations that the
+ * wrappers find.
+ */
 export class Spies {
   /** The first violation. */
   failure: string | undefined;

@@ -1,6 +1,6 @@
 /**
- * Checks what the nodes of a simulated region store against the chosen log, as it happens.
- * A client would notice most of these faults only after a crash or a failover at the right moment.
+ * Continuously checks what the nodes of a simulated region store against the chosen log. A client
+ * would notice most of these faults only after a crash or a failover at the right moment.
  */
 import { commandOf } from '../../../src/services/node/archiving/archivedCommand.ts';
 import { Items } from '../../../src/services/replica/items.ts';
@@ -20,7 +20,8 @@ function watchChosen(spies: Spies, chosen: ChosenLogs): void {
       copy.call(this, first, commands);
     };
   });
-  // A leader that commits its own removal applies nothing of that commit.
+  // A leader that commits its own removal does not apply the entries of that commit, so record them
+  // here.
   spies.wrap(Replica.prototype, 'settle', (settle) => {
     return function (this: Replica) {
       settle.call(this);
@@ -37,14 +38,14 @@ function watchArchived(spies: Spies, chosen: ChosenLogs): void {
     return function (this: Archive, group, entries, options) {
       const wrong = entries.find((entry) => !chosen.of(group).has(entry.slot, commandOf(entry)));
       const violation =
-        wrong && `group ${group} archives what was not chosen in slot ${wrong.slot}`;
+        wrong && `group ${group} archives a command that was not chosen in slot ${wrong.slot}`;
       spies.report('archive segments checked', violation);
       return add.call(this, group, entries, options);
     };
   });
 }
 
-/** It must be created before the nodes open their disks, and only one may exist at a time. */
+/** Create this before the nodes open their disks. Only one instance may exist at a time. */
 export class StorageWatch {
   readonly #spies = new Spies();
   readonly #items: ItemWatch;
@@ -63,7 +64,7 @@ export class StorageWatch {
     return this.#spies.counts;
   }
 
-  /** To be called after each event. Returns the first violation. */
+  /** Call this after each event. Returns the first violation. */
   look(): string | undefined {
     this.#items.look();
     this.#recovery.look();

@@ -1,4 +1,7 @@
-/** What an item store would find if it were opened now: the batches that its engine has synced. */
+/**
+ * The contents that an item store would have if it were reopened now: the batches that its engine
+ * has synced.
+ */
 import { isWithin, sparesAfter, storedKey } from '../../../src/storage/items/extent.ts';
 import {
   decodeFacts,
@@ -23,13 +26,16 @@ export interface Entry {
 interface Stored {
   readonly key: Buffer;
   readonly value: Buffer;
-  /** The reference value that it was last found equal to. */
+  /** The reference value that this entry last matched, which saves decoding it again. */
   equals?: Buffer;
 }
 
 const textOf = (key: Buffer): string => key.toString('latin1');
 
-/** Damage is injected on purpose, and the store reports it itself. */
+/**
+ * Returns undefined if the data is damaged. Damage is injected on purpose, and the store reports it
+ * itself.
+ */
 export function unlessDamaged<T>(read: () => T): T | undefined {
   try {
     return read();
@@ -68,7 +74,10 @@ export class StoredItems {
     return facts?.state === 'live' ? facts.applied : 0;
   }
 
-  /** Each group must have exactly the items of the slot that is stored with them. */
+  /**
+   * Checks that each group has exactly the items of the slot that is stored with them. Returns the
+   * first difference.
+   */
   difference(chosen: ChosenLogs): string | undefined {
     const unclaimed = new Map(this.#items);
     for (const { key, value } of this.#facts.values()) {

@@ -1,6 +1,8 @@
 /**
- * Nodes renew and grant the leases of all groups in one frame, and repeat it without asking their
- * replicas. Invariant: such a frame says only what each replica would say itself.
+ * Checks batched lease frames. A node renews and grants the leases of all its groups in one frame,
+ * and repeats that frame without consulting its replicas.
+ *
+ * Invariant: such a frame contains only messages that each replica would send itself.
  */
 import { sameBallot } from '../../../src/protocol/replication/ballot.ts';
 import { LeaseReader } from '../../../src/services/node/links/leaseRounds.ts';
@@ -18,7 +20,10 @@ function wouldSay(machine: Machine, group: number, message: LeaseMessage): boole
 export class LeaseFrames {
   readonly #sender: Machine;
   readonly #reader = new LeaseReader();
-  /** A replica may change its ballot between making a message and the flush, but only once. */
+  /**
+   * Leases that were sent although outdated. Each may be sent once, because a replica's ballot can
+   * change between creating a message and flushing it.
+   */
   readonly #outdated = new Set<string>();
 
   constructor(sender: Machine) {

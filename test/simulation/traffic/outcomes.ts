@@ -1,11 +1,11 @@
 /**
- * Checks what clients report of their writes against the frames that they sent and read. A client
- * that guesses is caught even when its guess is right, which a history cannot do.
+ * Checks the write outcomes that clients report against the frames that they sent and received.
+ * This catches a client that guesses even when its guess is right, which a history check cannot do.
  *
  * Invariants:
  * - A write is reported as applied only if an attempt was acknowledged.
  * - A write is reported to have had no effect only if every attempt was rejected.
- * - A write takes a new token only if every attempt with the earlier ones was rejected.
+ * - A write takes a new idempotency token only if every attempt with an earlier token was rejected.
  */
 import { OutcomeUnknown } from '../../../src/services/requests/client.ts';
 import type { Request, Response } from '../../../src/services/requests/requestCodec.ts';
@@ -13,17 +13,20 @@ import { excerpt, isRejection } from './responses.ts';
 
 interface Attempts {
   readonly payload: string | null;
-  /** Sent, and not known by the client to be rejected. */
+  /** The number of attempts that were sent and that the client does not know to be rejected. */
   live: number;
   isAcknowledged: boolean;
 }
 
 interface Call {
   readonly key: string;
-  /** The start of the value or change. Attempts are matched by it, because a call may change its token. */
+  /**
+   * A prefix of the value or change. Attempts are matched by it, because a call may change its
+   * token.
+   */
   readonly payload: string | null;
   readonly tokens: Attempts[];
-  /** An equal call overlaps with it, so their attempts cannot be told apart. */
+  /** An identical call overlaps with this one, so their attempts cannot be told apart. */
   isAmbiguous: boolean;
 }
 
@@ -44,7 +47,7 @@ function wrongOutcome({ tokens }: Call, outcome: Outcome): string | undefined {
   return `is reported to have had no effect${how}, but an attempt was not rejected`;
 }
 
-/** The writes of one client. */
+/** Tracks and checks the writes of one client. */
 export class Outcomes {
   readonly #open = new Set<Call>();
   readonly #tokens = new Map<string, Attempts>();
@@ -59,7 +62,7 @@ export class Outcomes {
     );
   }
 
-  /** Returns the check of the call's outcome. */
+  /** Registers a new call. Returns a function that checks its outcome. */
   began(key: string, payload: string | null): (outcome: Outcome) => string | undefined {
     const equal = this.#callsOf(key, payload);
     for (const other of equal) other.isAmbiguous = true;
@@ -77,7 +80,7 @@ export class Outcomes {
     };
   }
 
-  /** Returns a function to call when the client reads the response. */
+  /** Registers an attempt. Returns a function to call when the client reads the response. */
   sent({ key, op }: Request): ((response: Response) => void) | undefined {
     if (!('token' in op)) return undefined;
     const payload = startOf(op.kind === 'change' ? op.change : op.value);

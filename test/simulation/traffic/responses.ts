@@ -1,10 +1,12 @@
 /**
- * Checks what nodes answer against the chosen logs. A history shows a wrong response only if a later
- * read contradicts it, and never shows those that endpoints and their workers receive.
+ * Checks the responses of nodes against the chosen logs. A history reveals a wrong response only if
+ * a later read contradicts it, and does not contain the responses that endpoints and their workers
+ * receive.
  *
  * Invariants:
- * - A write is acknowledged only if it is chosen, and is not chosen if all its attempts were rejected.
- * - Transaction steps are answered only with what they returned on the chosen log.
+ * - A write is acknowledged only if it is chosen, and is not chosen if all its attempts were
+ *   rejected.
+ * - The response to transaction steps equals their result on the chosen log.
  * - A strong read returns what was chosen when it arrived, and comes from the owner of its keys.
  * - No entry writes outside the range that its group has at that slot.
  */
@@ -20,20 +22,20 @@ import { areSteps } from '../../../src/services/transactions/steps.ts';
 import { hasPlace, itemMark, placeOfKey, tablePrefixOf } from '../../../src/storage/placement.ts';
 import { ChosenItems } from '../transactionStep/chosenItems.ts';
 
-/** Returns what is wrong with the response to one request. */
+/** Checks the response to one request, and returns the violation, if any. */
 export type ResponseCheck = (response: Response) => string | undefined;
 
 /** One evaluation of a request's transaction steps by a leader. */
 interface Evaluation {
   readonly draft: StepTaken['draft'];
   readonly group: number;
-  /** The leader's log and commit before it. */
+  /** The leader's log and commit index before the evaluation. */
   readonly log: CommandLog;
   readonly commit: number;
   readonly answers: string[];
 }
 
-/** The attempt had no effect, and never will. */
+/** Whether the response guarantees that the attempt had no effect, and never will. */
 export const isRejection = ({ status }: Response): boolean =>
   status !== 'ok' && status !== 'unknown';
 
@@ -41,10 +43,13 @@ export const excerpt = (text: string | null): string => JSON.stringify(text?.sli
 
 export class Responses {
   readonly #items = new ChosenItems();
-  /** By group. A child's log has a hole for each slot of its parent. */
+  /** The chosen log of each group. A child's log has a hole for each slot of its parent. */
   readonly #logs = new Map<number, Command[]>();
   readonly #chosenTokens = new Set<string>();
-  /** By token, the attempts that have reached a node and were not rejected. */
+  /**
+   * For each idempotency token, the number of attempts that have reached a node and were not
+   * rejected.
+   */
   readonly #liveAttempts = new Map<string, number>();
   readonly #evaluations = new Map<string, Evaluation[]>();
 
@@ -81,7 +86,7 @@ export class Responses {
     all.at(-1)!.answers.push(JSON.stringify(answer));
   }
 
-  /** To be called just before a node reads the request. */
+  /** Call this just before a node reads the request. Returns the check for its response. */
   arrived({ group, key, op }: Request): ResponseCheck | undefined {
     if (group === timeGroup) return undefined;
     if ('token' in op) return this.#writeCheck(group, op);
@@ -126,12 +131,12 @@ export class Responses {
       .every((command, i) => sameCommand(command, chosen[commit + i]));
     const next = chosen[log.length];
     const isWritten = draft.writes.length === 0 || (next?.kind === 'write' && next.call === token);
-    // A repeated request is acknowledged without the answers.
+    // A duplicate request is acknowledged without the results of its steps.
     return isOnChosenLog && isWritten && (value === null || value === `[${answers.join()}]`);
   }
 
   #readCheck(group: number, key: string): ResponseCheck {
-    const [isOwner, chosen] = [this.#owns(group, key), this.#items.look(group)(key)];
+    const [isOwner, chosen] = [this.#owns(group, key), this.#items.lookup(group)(key)];
     return ({ status, value }) => {
       if (status !== 'ok' || (isOwner && value === chosen)) return undefined;
       const instead = isOwner ? `${excerpt(chosen)} is chosen` : 'the key is outside its range';
@@ -146,7 +151,7 @@ export class Responses {
 
   #rangeCheck(group: number, from: string, op: RangeOp): ResponseCheck {
     const isOwner = this.#ownsAll(group, from, op.until);
-    const look = this.#items.look(group);
+    const look = this.#items.lookup(group);
     // An entry of a local index holds the key of its item.
     const chosen = this.#items
       .valuesIn(group, from, op.until)

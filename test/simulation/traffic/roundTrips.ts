@@ -1,6 +1,6 @@
 /**
- * Invariant: what replicas send is decoded as it was given to the encoder. The specs judge each
- * replica's steps alone, so they accept a message that has changed on the way.
+ * Checks that the messages of replicas decode to exactly what was encoded. The specs check each
+ * replica's steps in isolation, so they would accept a message that changed in transit.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { LeaseReader, LeaseWriter } from '../../../src/services/node/links/leaseRounds.ts';
@@ -16,7 +16,7 @@ import { ByteReader, ByteWriter } from '../../../src/world/bytes.ts';
 
 type Report = (wrong: string) => void;
 
-/** Frequent messages are much alike, so only the first ones of each type are decoded. */
+/** Frequent messages are much alike, so only this many of each type are decoded. */
 const roundTripsMax = 40;
 
 function watchMessages(report: Report): () => void {
@@ -41,7 +41,7 @@ interface Lease {
   readonly message: LeaseMessage;
 }
 
-/** What one writer was given, for its next frame and for its last. */
+/** The leases that one writer was given for its next frame and for its previous one. */
 interface Rounds {
   readonly reader: LeaseReader;
   next: Lease[];

@@ -26,7 +26,7 @@ const write = (call: string, own = key, value = 'v'): Command => ({
   value,
 });
 
-/** Group 1 owns the places before M. */
+/** Returns a checker for which group 1 owns the key hashes before M. */
 function withRange(): Responses {
   const responses = new Responses();
   const range = { table, group: 1, from: '', until: 'M', generation: 1, child: null };
@@ -34,7 +34,7 @@ function withRange(): Responses {
   return responses;
 }
 
-describe('the check of responses', () => {
+describe('the response checker', () => {
   it('accepts an acknowledgement only once the write is chosen', () => {
     const responses = withRange();
     expect(responses.arrived(put('t'))!(response('ok'))).toMatch(/not chosen/);
@@ -79,7 +79,7 @@ describe('the check of responses', () => {
   });
 });
 
-describe('the check of outcomes', () => {
+describe('the outcome checker', () => {
   const [unknown, unavailable] = [
     { error: new OutcomeUnknown('') },
     { error: new Unavailable('') },
@@ -89,7 +89,7 @@ describe('the check of outcomes', () => {
     ['failure after a rejection', [['t', 'failed']], { isApplied: false }, true],
     ['failure after a lost response', [['t'], ['t', 'failed']], { isApplied: false }, false],
     ['an error after an unknown outcome', [['t', 'unknown']], unavailable, false],
-    ['doubt after a lost response', [['t'], ['t', 'failed']], unknown, true],
+    ['an unknown outcome after a lost response', [['t'], ['t', 'failed']], unknown, true],
     ['success without an acknowledgement', [['t']], { isApplied: true }, false],
     [
       'a new token after a rejection',
@@ -101,7 +101,7 @@ describe('the check of outcomes', () => {
       true,
     ],
     ['a new token after a lost response', [['t'], ['u', 'ok']], { isApplied: true }, false],
-  ] as const)('judges %s', (_, attempts, outcome, isRight) => {
+  ] as const)('checks %s', (_, attempts, outcome, isRight) => {
     const outcomes = new Outcomes();
     const check = outcomes.began(key, 'v');
     for (const [token, status] of attempts) {

@@ -27,7 +27,10 @@ import { watchRoundTrips } from './roundTrips.ts';
 
 const leasesPrefix = otherFrame('leases').take();
 
-/** Reads only the start of a large value in a request, which no check needs whole. Keys are shorter. */
+/**
+ * Decodes only the start of a large value, since no check needs all of it. Keys are shorter than
+ * the limit.
+ */
 class SkimmingReader extends ByteReader {
   override exactText(): string {
     return this.blob().toString('utf8', 0, 8_192);
@@ -83,7 +86,7 @@ export class TrafficWatch {
     'lease frames checked': 0,
   };
   wrong: string | undefined;
-  /** Removes the hooks on classes, which outlive the region. */
+  /** Removes the hooks on class prototypes, which would outlive the region. */
   readonly end: () => void;
   readonly #region: SimulatedRegion;
   readonly #responses = new Responses();
@@ -103,7 +106,10 @@ export class TrafficWatch {
     this.end = this.#watchReplicas();
   }
 
-  /** Whether a write that contains the text has an attempt that its client does not know to be rejected. */
+  /**
+   * Whether a write that contains the text has an attempt that its client does not know to be
+   * rejected.
+   */
   mayTakeEffect(text: string): boolean {
     return [...this.#outcomes.values()].some((outcomes) => outcomes.mayTakeEffect(text));
   }

@@ -1,6 +1,8 @@
 /**
- * What all groups hold by their chosen entries alone, whatever any replica has. What must hold: a child begins with
- * all that its parent had, as `Split` of specs/transaction/Transaction.tla says.
+ * The items of all groups, computed from their chosen entries alone and independent of any replica.
+ *
+ * Invariant: a child starts with all the items of its parent, as `Split` in
+ * specs/transaction/Transaction.tla specifies.
  */
 import type { KeyValue } from '../../../src/protocol/replication/commandLog.ts';
 import { born, owns } from '../../../src/protocol/split.ts';
@@ -19,14 +21,17 @@ import type { Counted } from './chosenSteps.ts';
 
 interface Group {
   readonly values: Map<string, string | null>;
-  /** The slot of its parent after which its log begins. */
+  /** The parent's slot after which this group's log starts. */
   readonly base: number;
   isNewborn: boolean;
 }
 
 export class ChosenItems {
   readonly #groups = new Map<number, Group>();
-  /** Slots go on across a split, so that those of a key are in order whoever has it. */
+  /**
+   * The slot of each key's last change. Slot numbers continue across a split, so they stay ordered
+   * when a key changes owner.
+   */
   readonly #changedAt = new Map<string, number>();
 
   #group(number: number): Group {
@@ -36,7 +41,7 @@ export class ChosenItems {
   }
 
   rangeOf(group: number): Range | undefined {
-    const text = this.look(group)(rangeKey);
+    const text = this.lookup(group)(rangeKey);
     return text === null ? undefined : readRange(text);
   }
 
@@ -44,8 +49,8 @@ export class ChosenItems {
     return this.#group(group).base;
   }
 
-  /** `writes`: as if these were done. */
-  look(group: number, writes: readonly KeyValue[] = []): Look {
+  /** Returns a function that reads the group's items as if `writes` had been applied. */
+  lookup(group: number, writes: readonly KeyValue[] = []): Look {
     const { values } = this.#group(group);
     return (key) => {
       const write = writes.findLast((each) => each.key === key);
@@ -53,7 +58,10 @@ export class ChosenItems {
     };
   }
 
-  /** The values of the keys from `from` on and before `until`, in the order of the keys' bytes. */
+  /**
+   * The values of the keys from `from` (inclusive) to `until` (exclusive), in byte order of the
+   * keys.
+   */
   valuesIn(group: number, from: string, until: string): readonly string[] {
     const [first, end] = [latin1Of(from), latin1Of(until)];
     const found: (readonly [bytes: string, value: string])[] = [];
@@ -64,15 +72,15 @@ export class ChosenItems {
     return found.sort(([a], [b]) => (a < b ? -1 : 1)).map(([, value]) => value);
   }
 
-  /** Who has a key now that this group has, or had. */
+  /** The current owner of a key that this group owns or once owned. */
   ownerOf(group: number, key: string): number {
     const range = this.rangeOf(group);
     if (range === undefined || owns(range, placeOfKey(key))) return group;
-    if (range.child === null) throw new Error('it is about a key that its group never had');
+    if (range.child === null) throw new Error('the step concerns a key that its group never owned');
     return this.ownerOf(range.child.group, key);
   }
 
-  /** A child that has chosen nothing of its own, and has this key. */
+  /** Whether the group is a child that owns the key and has not yet chosen an entry of its own. */
   isBornWith(group: number, key: string): boolean {
     const range = this.#group(group).isNewborn ? this.rangeOf(group) : undefined;
     return range?.table === tableOfKey(key) && owns(range, placeOfKey(key));
@@ -94,7 +102,7 @@ export class ChosenItems {
     const child = before && this.rangeOf(group)?.child;
     if (!child || child.group === before.child?.group) return;
     const range = rangeText(born(before, this.rangeOf(group)!, slot)!);
-    // Other keys, such as the marks of indexes, stay with the parent.
+    // Other keys, such as index marks, stay with the parent.
     const inherited = new Map([...values].filter(([key]) => hasPlace(key) || isFence(key)));
     inherited.set(rangeKey, range);
     this.#groups.set(child.group, { values: inherited, base: slot, isNewborn: true });

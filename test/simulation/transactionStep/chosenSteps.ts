@@ -1,7 +1,10 @@
 /**
- * Puts the steps that leaders take into the order in which they count. What must hold: those of an entry count when
- * it is chosen; those that write nothing count right after the last slot that they saw; and none counts that was
- * taken on a log which is not the chosen one.
+ * Orders the transaction steps that leaders evaluate by when they take effect.
+ *
+ * Invariants:
+ * - The steps of a log entry take effect when the entry is chosen.
+ * - Steps that write nothing take effect right after the last slot that they saw.
+ * - A step that was evaluated on a log other than the chosen one never takes effect.
  */
 import { sameCommand } from '../../../src/protocol/replication/commandLog.ts';
 import type { Command, CommandLog } from '../../../src/protocol/replication/commandLog.ts';
@@ -10,7 +13,7 @@ import type { StepTaken } from '../../../src/services/node/serving/stepsOrder.ts
 import { stepsKey } from '../../../src/services/transactions/steps.ts';
 import type { Answer, Step } from '../../../src/services/transactions/steps.ts';
 
-/** A step of a transaction; or without one, any other entry of a log. */
+/** A transaction step that has taken effect or, without `taken`, any other log entry. */
 export interface Counted {
   readonly group: number;
   readonly slot: number;
@@ -18,11 +21,11 @@ export interface Counted {
   readonly taken?: { readonly step: Step; readonly answer: Answer };
 }
 
-/** What a leader has made of one request. */
+/** A leader's evaluation of one request. */
 interface Drafted {
   readonly draft: StepTaken['draft'];
   readonly call: string;
-  /** Of the leader before it. */
+  /** The leader's log and commit index before the evaluation. */
   readonly log: CommandLog;
   readonly commit: number;
   readonly steps: Counted[];
@@ -36,7 +39,7 @@ export class ChosenSteps {
   #last: number;
   #drafts: Drafted[] = [];
 
-  /** `base`: the slot of its parent after which the group's log begins. */
+  /** `base` is the parent's slot after which the group's log starts. */
   constructor(group: number, base: number, count: (counted: Counted) => void) {
     this.#group = group;
     this.#last = base;
@@ -55,7 +58,7 @@ export class ChosenSteps {
     if (isLast) this.#settle();
   }
 
-  /** Counts those that write nothing, and wait for no slot any more. */
+  /** Emits the steps that write nothing, once all the slots that they saw are chosen. */
   #settle(): void {
     const isDue = ({ log, writes }: Drafted): boolean =>
       writes.length === 0 && log.length <= this.#last;
@@ -64,10 +67,10 @@ export class ChosenSteps {
     for (const each of due) if (this.#isOnChosen(each)) each.steps.forEach(this.#count);
   }
 
-  /** Every replica comes by each slot: the first one counts. */
+  /** Records a chosen slot. Every replica reports each slot, and only the first report is used. */
   choose(slot: number, command: Command): void {
     if (slot <= this.#last) return;
-    if (slot > this.#last + 1) throw new Error(`nobody has applied the slot before ${slot}`);
+    if (slot > this.#last + 1) throw new Error(`no replica has applied the slot before ${slot}`);
     if (command.kind === 'write') this.#stepsOf(slot, command).forEach(this.#count);
     this.#chosen.set(slot, command);
     this.#last = slot;
@@ -83,7 +86,7 @@ export class ChosenSteps {
         this.#isOnChosen(each) &&
         sameCommand(command, { ...command, call: each.call, also: each.writes }),
     );
-    if (own === undefined) throw new Error(`slot ${slot} has what no steps wrote on this log`);
+    if (own === undefined) throw new Error(`slot ${slot} contains writes that no steps produced on this log`);
     return own.steps;
   }
 

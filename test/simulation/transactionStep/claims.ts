@@ -1,6 +1,9 @@
 /**
- * Which action of specs/transaction/Transaction.tla a step claims to be, and what it is about before and after. What
- * must hold: the state before is the chosen one, not what the leader saw; the one after has the leader's writes.
+ * Maps a step to the action of specs/transaction/Transaction.tla that it claims to be, and to the
+ * relevant state before and after it.
+ *
+ * Invariant: the state before is the chosen state, not the one that the leader saw. The state after
+ * includes the leader's writes.
  */
 import { outcomeOf, readChange } from '../../../src/item/change.ts';
 import { Refused } from '../../../src/item/refused.ts';
@@ -20,8 +23,8 @@ import type { Judged, Op, Side } from './states.ts';
 
 export interface Around extends Pick<Counted, 'group' | 'writes'> {
   readonly chosen: ChosenItems;
-  /** Of the step's transaction, before its answer and after. */
-  readonly txs: readonly [Progress, Progress];
+  /** The progress of the step's transaction, before and after the step. */
+  readonly progress: readonly [Progress, Progress];
 }
 
 type OfItem = StepOf<'prepare' | 'release' | 'read' | 'confirm'>;
@@ -35,19 +38,22 @@ const nothing: Side = {
   writes: 0,
 };
 
-/** An item is what its owner has: what another group writes of it does not show. */
-function aboutItem(action: string, key: string, { chosen, group, writes, txs }: Around): Judged {
+/** An item's state is the one that its owner has. Writes to it by any other group are invisible. */
+function aboutItem(action: string, key: string, { chosen, group, writes, progress }: Around): Judged {
   const owner = chosen.ownerOf(group, key);
   const isElsewhere = owner !== group;
-  const written = chosen.look(owner, isElsewhere ? [] : writes);
+  const written = chosen.lookup(owner, isElsewhere ? [] : writes);
   return {
     claim: { action, stamp: '', key, isElsewhere },
-    before: { ...nothing, tx: txs[0], item: guarded(key, chosen.look(owner)) },
-    after: { ...nothing, tx: txs[1], item: guarded(key, written) },
+    before: { ...nothing, tx: progress[0], item: guarded(key, chosen.lookup(owner)) },
+    after: { ...nothing, tx: progress[1], item: guarded(key, written) },
   };
 }
 
-/** Undefined: its condition does not hold, or it cannot be done to this item. */
+/**
+ * The item after the change. Undefined if the condition is false or the change is invalid for this
+ * item.
+ */
 function resultOf(step: StepOf<'prepare'>, seen: string | null): string | null | undefined {
   try {
     const change = { ...readChange(step.change), indexing: step.shape.indexing };
@@ -61,7 +67,10 @@ function resultOf(step: StepOf<'prepare'>, seen: string | null): string | null |
   }
 }
 
-/** The spec knows no expressions: of its operations the one that does the same to this item. */
+/**
+ * The spec has no expressions, so this returns the spec operation that has the same effect on this
+ * item.
+ */
 function opOf(step: StepOf<'prepare'>, seen: string | null): Op {
   const value = resultOf(step, seen);
   if (value === undefined) return { kind: seen === null ? 'check' : 'insert' };
@@ -69,8 +78,9 @@ function opOf(step: StepOf<'prepare'>, seen: string | null): Op {
 }
 
 /**
- * A sweep that finds no entry for a lock sends a cancel, also where the transaction has committed and finished since.
- * That has to do just what its commit would do again: the lock is gone.
+ * A sweep that finds no ledger entry for a lock sends a cancel, even if the transaction has
+ * committed and finished in the meantime. The lock is gone by then, so the cancel must behave
+ * exactly like a repeated commit.
  */
 function decisionOf({ decision }: StepOf<'release'>, { isFinished, sent }: Progress): Decision {
   return isFinished && sent.has('commit') ? 'commit' : decision;
@@ -85,7 +95,7 @@ export function ofItem(step: OfItem, answer: Answer, around: Around): Judged {
       return { claim: { ...claim, stamp: step.stamp, op }, before, after };
     }
     case 'release': {
-      // Where a lock is still there, the decision that was sent is the one that counts.
+      // While the lock still exists, the decision that was actually sent applies.
       const isLocked = before.item.lock?.stamp === step.stamp;
       const decision = isLocked ? step.decision : decisionOf(step, before.tx);
       return { claim: { ...claim, stamp: step.stamp, decision }, before, after };
@@ -104,19 +114,25 @@ export function ofItem(step: OfItem, answer: Answer, around: Around): Judged {
   }
 }
 
-/** Of an item that an entry writes, or whose guard it does, though no step of it is about that item. */
-export function ofWrite(key: string, around: Omit<Around, 'txs'>): Judged {
-  const { claim, before, after } = aboutItem('Write', key, { ...around, txs: [unknown, unknown] });
+/**
+ * The claim for an item whose value or guard an entry writes, although none of the entry's steps
+ * concerns that item.
+ */
+export function ofWrite(key: string, around: Omit<Around, 'progress'>): Judged {
+  const { claim, before, after } = aboutItem('Write', key, { ...around, progress: [unknown, unknown] });
   return { claim, before, after: { ...after, writes: 1 } };
 }
 
-/** Of an item that a split gives to a child: what the parent had chosen of it, and what a replica of the child begins with. */
-export function ofSplit(key: string, looks: { readonly had: Look; readonly has: Look }): Judged {
-  const [had, has] = [guarded(key, looks.had), guarded(key, looks.has)];
+/**
+ * The claim for an item that a split moves to a child. It compares the parent's chosen state with
+ * the initial state of a replica of the child.
+ */
+export function ofSplit(key: string, lookups: { readonly inParent: Look; readonly inChild: Look }): Judged {
+  const [inParent, inChild] = [guarded(key, lookups.inParent), guarded(key, lookups.inChild)];
   return {
     claim: { action: 'Split', stamp: '', key },
-    before: { ...nothing, item: had },
-    after: { ...nothing, item: has, parentFloor: had.floor },
+    before: { ...nothing, item: inParent },
+    after: { ...nothing, item: inChild, parentFloor: inParent.floor },
   };
 }
 
@@ -125,15 +141,18 @@ function ledgerSide(step: LedgerStep, draft: Draft, tx: Progress): Side {
   return { ...nothing, entry, nowMs: timeIn(draft), tx };
 }
 
-/** Nobody can come again without a token: such an entry is dropped at once, where the spec keeps it as done. */
+/**
+ * A request without an idempotency token cannot be retried, so the code drops its ledger entry
+ * immediately, whereas the spec keeps it as done. This restores the entry.
+ */
 function asIfKept({ entry, tx }: Side, after: Side): Side {
   if (tx.hasToken || entry?.state !== 'commit' || after.entry !== undefined) return after;
   return { ...after, entry: { ...entry, state: 'done', atMs: after.nowMs } };
 }
 
-export function ofLedger(step: LedgerStep, { chosen, group, writes, txs }: Around): Judged {
-  const before = ledgerSide(step, new Draft(chosen.look(group)), txs[0]);
-  const after = ledgerSide(step, new Draft(chosen.look(group, writes)), txs[1]);
+export function ofLedger(step: LedgerStep, { chosen, group, writes, progress }: Around): Judged {
+  const before = ledgerSide(step, new Draft(chosen.lookup(group)), progress[0]);
+  const after = ledgerSide(step, new Draft(chosen.lookup(group, writes)), progress[1]);
   const stamp = 'stamp' in step ? step.stamp : '';
   const as = (action: string, seen = after): Judged => {
     return { claim: { action, stamp }, before, after: seen };
@@ -151,7 +170,8 @@ export function ofLedger(step: LedgerStep, { chosen, group, writes, txs }: Aroun
     case 'look':
       return as('none');
     case 'advance':
-      // Of so many steps as milliseconds have passed, the first.
+      // The spec advances time by one millisecond per step. Only the first of those steps is
+      // checked.
       return as('Advance', { ...after, nowMs: Math.min(after.nowMs, before.nowMs + 1) });
   }
 }

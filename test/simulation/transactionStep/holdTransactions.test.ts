@@ -1,4 +1,7 @@
-/** Transactions of a whole region are held to their spec: a fault of the code is told by its action and its guard. */
+/**
+ * Checks the transactions of a whole region against their spec. A bug in the code must be reported
+ * with the action and the guard that it violates.
+ */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, it, vi } from 'vitest';
@@ -16,15 +19,20 @@ const spec = readFileSync(specPath, 'utf8').split('\n');
 
 afterEach(() => void vi.restoreAllMocks());
 
-/** The nearest action, and the spec from where its condition is false. */
+/**
+ * Runs `work`, and returns the nearest action followed by the spec's text at the condition that is
+ * false.
+ */
 async function refused(work: (calm: Calm) => Promise<void>): Promise<string> {
-  const why = await inBank(work)().then(() => 'nothing is refused', String);
+  const why = await inBank(work)().then(() => 'no step is rejected', String);
   const [, action, line, column] = /nearest is (\w+).*Transaction\.tla:(\d+):(\d+)/.exec(why) ?? [];
   if (action === undefined) return why;
   return `${action}: ${spec[Number(line) - 1]!.slice(Number(column) - 1)}`;
 }
 
-/** Others ask for its items while a transfer has locked them, and groups split. */
+/**
+ * Sends other requests for the items of a transfer that holds their locks, and splits their groups.
+ */
 async function crowded(calm: Calm): Promise<void> {
   const { region, second } = calm;
   const goOn = await heldAt('decide', calm);
@@ -36,14 +44,14 @@ async function crowded(calm: Calm): Promise<void> {
   await second.ask('UpdateItem', booking('a', 3, 0));
 }
 
-/** A sweep cancels a transfer whose coordinator is only slow. */
+/** A sweep cancels a transfer whose coordinator is merely slow. */
 const sweptAt = (kind: 'prepare' | 'decide') => async (calm: Calm) => {
   const goOn = await heldAt(kind, calm);
   await calm.seconds(10);
   await goOn();
 };
 
-it('takes the steps of right code for the actions of the spec', async () => {
+it('maps the steps of correct code to the actions of the spec', async () => {
   const held = await holdTransactions();
   try {
     await inBankBeyondSpec(async (calm) => {
@@ -59,25 +67,25 @@ it('takes the steps of right code for the actions of the spec', async () => {
   );
 });
 
-it('refuses a single write that passes a lock by', async () => {
+it('rejects a single-item write that ignores a lock', async () => {
   vi.spyOn(guards, 'guardedIfAny').mockReturnValue(undefined);
   expect(await refused(crowded)).toMatch(/^Write: .*items\[k\]\.lock = 0/);
 });
 
-it('refuses a read that passes a lock by', async () => {
+it('rejects a read that ignores a lock', async () => {
   vi.spyOn(transaction, 'read').mockImplementation(({ value }) => value);
   expect(await refused(crowded)).toBe('Read: IsFree(k)');
 });
 
-it('refuses a commit that a group takes for an item that it has given away', async () => {
+it('rejects a commit that a group accepts for an item that it no longer owns', async () => {
   vi.spyOn(owned, 'hasKey').mockReturnValue(true);
   expect(await refused(crowded)).toMatch(/^Release: owner\[k\] = g/);
 });
 
-it('refuses a child that begins without the floor of its parent', async () => {
+it('rejects a child that starts without the timestamp floor of its parent', async () => {
   const { fork } = ItemStore.prototype;
   vi.spyOn(ItemStore.prototype, 'fork').mockImplementation(function (this: ItemStore, group, o) {
-    // The first is its range.
+    // Keep only the first entry, which is the child's range.
     return fork.call(this, group, { ...o, own: o.own.slice(0, 1) });
   });
   const afterDelete = async (calm: Calm): Promise<void> => {
@@ -88,7 +96,7 @@ it('refuses a child that begins without the floor of its parent', async () => {
   expect(await refused(afterDelete)).toMatch(/^Split: floors' = /);
 });
 
-it('refuses a coordinator that commits before its items have voted', async () => {
+it('rejects a coordinator that commits before its items have voted', async () => {
   const hasty = async ({ first }: Calm): Promise<void> => {
     const { steps } = first.context.transactions;
     vi.spyOn(steps, 'ofItem').mockResolvedValueOnce({ is: 'yes', bytes: 0 });
@@ -97,7 +105,7 @@ it('refuses a coordinator that commits before its items have voted', async () =>
   expect(await refused(hasty)).toBe('Decide: \\A k \\in KeysOf(t) : votes[t][k] # "none"');
 });
 
-it('refuses a prepare that is taken after its cancel', async () => {
+it('rejects a prepare that is accepted after its cancel', async () => {
   const { prepare } = transaction;
   vi.spyOn(transaction, 'prepare').mockImplementation((item, ...rest) =>
     prepare({ ...item, stamp: '', floor: '' }, ...rest),
@@ -105,7 +113,7 @@ it('refuses a prepare that is taken after its cancel', async () => {
   expect(await refused(sweptAt('prepare'))).toMatch(/^Prepare: items' = IF takes/);
 });
 
-it('allows the cancel of a sweep that looks at a lock whose transaction has committed and is gone', () =>
+it('allows a sweep to cancel a lock whose transaction has already committed and finished', () =>
   inBank(async (calm) => {
     const { second, seconds } = calm;
     const { sweep, coordinator } = second.context.transactions;
@@ -113,7 +121,7 @@ it('allows the cancel of a sweep that looks at a lock whose transaction has comm
     const goOn = await heldAt('decide', calm, { TransactItems: transfer.TransactItems });
     await second.ask('UpdateItem', booking('a', 2, 0));
     await goOn();
-    // The item begins anew without a stamp, so that the cancel has something to write.
+    // Recreate the item without a timestamp, so that the cancel has something to write.
     await second.ask('DeleteItem', itemAt('a'));
     await second.ask('UpdateItem', booking('a', 3, 0));
     await seconds(1);

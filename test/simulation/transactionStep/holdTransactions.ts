@@ -1,6 +1,8 @@
 /**
- * Holds the transactions of one simulated region to specs/transaction/Transaction.tla, step by step as their entries
- * are chosen. What must hold: it only looks, so that a seed runs the same with it and without.
+ * Checks the transactions of one simulated region against specs/transaction/Transaction.tla, step
+ * by step as their entries are chosen.
+ *
+ * Invariant: the checker only observes, so a seed runs identically with and without it.
  */
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
@@ -28,29 +30,34 @@ const binding = {
   view: (state: View) => state,
 };
 
-/** Of a step that is refused, in characters: an item may be long. */
+/** How many characters of a rejected step are printed. Items can be long. */
 const toldMax = 1_000;
 
 class Transactions {
   readonly counts = { spec: 'Transaction', judged: 0, skipped: 0 };
-  /** Of the spec, those that some step has been. */
+  /** The spec actions that at least one step has matched. */
   readonly actions = new Set<string>();
   wrong: string | undefined;
   readonly #oracle: StepOracle<View>;
   readonly #chosen = new ChosenItems();
   readonly #groups = new Map<number, ChosenSteps>();
-  /** By their stamps. */
+  /** The progress of each transaction, by its timestamp. */
   readonly #txs = new Map<string, Progress>();
-  /** The items that any step was about, by their own keys and by those of their guards. */
+  /**
+   * Maps the key of every item that a step has touched, and the key of its guard, to the item's
+   * key.
+   */
   readonly #items = new Map<string, string>();
-  /** The step that is judged, under the names that it has in the region. */
+  /** The step being checked, with its real keys and values, for the failure message. */
   #last: unknown;
 
   constructor(oracle: StepOracle<View>) {
     this.#oracle = oracle;
   }
 
-  /** Nothing is thrown at the code that is looked at. */
+  /**
+   * Runs `action` on the group's steps. Errors are recorded, never thrown into the code under test.
+   */
   tell(group: number, what: (steps: ChosenSteps) => void): void {
     if (this.wrong !== undefined) return;
     const steps =
@@ -62,24 +69,27 @@ class Transactions {
     } catch (error) {
       const why =
         error instanceof StepRefused
-          ? `${error.message}\nIt was ${JSON.stringify(this.#last).slice(0, toldMax)}`
+          ? `${error.message}\nThe step was ${JSON.stringify(this.#last).slice(0, toldMax)}`
           : String((error as Error).stack);
-      this.wrong = `what group ${group} does is no step of Transaction: ${why}`;
+      this.wrong = `group ${group} takes a step that Transaction does not allow: ${why}`;
     }
   }
 
-  /** A replica is about to apply slots: before the first of a child it has what the split gave it. */
+  /**
+   * Called before a replica applies slots. Before its first slot, a child must have exactly the
+   * items that the split gave it.
+   */
   meet(items: Items): void {
     const { group, applied } = items;
     if (applied !== this.#chosen.baseOf(group)) return;
-    const looks = { had: this.#chosen.look(group), has: (key: string) => items.get(key) };
+    const lookups = { inParent: this.#chosen.lookup(group), inChild: (key: string) => items.get(key) };
     try {
       for (const key of new Set(this.#items.values())) {
         this.#last = key;
-        if (this.#chosen.isBornWith(group, key)) this.#judge(ofSplit(key, looks));
+        if (this.#chosen.isBornWith(group, key)) this.#judge(ofSplit(key, lookups));
       }
     } catch (error) {
-      // Its disk was harmed, which the replica finds by itself.
+      // The disk was damaged on purpose, which the replica detects itself.
       if (!(error instanceof ItemsDamaged)) throw error;
     }
   }
@@ -96,7 +106,7 @@ class Transactions {
     this.#chosen.write(counted);
   }
 
-  /** Undefined: the spec knows it by what it writes alone. */
+  /** Returns undefined for a step that the spec sees only through its writes. */
   #claimOf({ group, writes, taken }: Counted): Judged | undefined {
     if (taken === undefined) return undefined;
     const { step, answer } = taken;
@@ -104,7 +114,7 @@ class Transactions {
     const before = this.#txs.get(stamp) ?? unknown;
     const after = heard(before, step, answer);
     this.#txs.set(stamp, after);
-    const around = { group, writes, chosen: this.#chosen, txs: [before, after] } as const;
+    const around = { group, writes, chosen: this.#chosen, progress: [before, after] } as const;
     switch (step.is) {
       case 'prepare':
       case 'release':

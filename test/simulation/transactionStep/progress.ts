@@ -1,6 +1,8 @@
 /**
- * How far a transaction is, by what its steps were answered: the variables of specs/transaction/Transaction.tla that
- * no log has. What must hold: answers are noted as they were given; whether they were right is for the spec to say.
+ * Tracks the progress of a transaction from the responses to its steps. These are the variables of
+ * specs/transaction/Transaction.tla that no log stores.
+ *
+ * Invariant: responses are recorded as given. The spec decides whether they were correct.
  */
 import type { Decision } from '../../../src/protocol/transaction.ts';
 import type { Answer, Step } from '../../../src/services/transactions/steps.ts';
@@ -8,12 +10,12 @@ import type { Answer, Step } from '../../../src/services/transactions/steps.ts';
 export interface Progress {
   readonly phase: 'new' | 'preparing' | 'decided';
   readonly keys: readonly string[];
-  /** Its client gave one, and may come again under it. */
+  /** The client gave an idempotency token, and may retry with it. */
   readonly hasToken: boolean;
   readonly votes: ReadonlyMap<string, 'yes' | 'no'>;
   readonly sent: ReadonlySet<Decision>;
   readonly released: ReadonlySet<string>;
-  /** The ledger lists it no more among those that run. */
+  /** The ledger no longer lists the transaction as running. */
   readonly isFinished: boolean;
 }
 
@@ -30,8 +32,9 @@ export const unknown: Progress = {
 const refusals: readonly Answer['is'][] = ['failed', 'invalid', 'late', 'locked'];
 
 /**
- * Whether a step is the spec's `Decide`. One that comes again is its `Recover`, and so is that of a coordinator who
- * gives up though no item has refused: the transaction is too large, too late or not paid for.
+ * Whether a step is the spec's `Decide`. A repeated decision is the spec's `Recover`. So is the
+ * decision of a coordinator that aborts although no item voted no, because the transaction is too
+ * large, too late or throttled.
  */
 export function isDecide({ phase, keys, votes }: Progress, step: Step): boolean {
   if (step.is !== 'decide' || phase !== 'preparing') return false;

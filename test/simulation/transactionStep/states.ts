@@ -1,6 +1,9 @@
 /**
- * The states before and after a step, as TransactionStep.tla sees them. What must hold: stamps keep their order, and
- * values that are equal in the region are so there, and no others.
+ * Converts the states before and after a step to the values that TransactionStep.tla uses.
+ *
+ * Invariants:
+ * - Timestamps keep their order.
+ * - Two values are equal in the spec exactly if they are equal in the region.
  */
 import type { TlaValue } from '../../../conformance/value/value.ts';
 import type { Decision, Entry, Stamp, State } from '../../../src/protocol/transaction.ts';
@@ -8,10 +11,10 @@ import type { Progress } from './progress.ts';
 
 export type View = Readonly<Record<string, TlaValue>>;
 
-/** In the order of `Kinds`. */
+/** In the order of `Kinds` in the spec. */
 const kinds = ['put', 'insert', 'delete', 'check'] as const;
 
-/** What a transaction does to an item; `value`: what it puts. */
+/** What a transaction does to an item. `value` is the value of a put. */
 export interface Op {
   readonly kind: (typeof kinds)[number];
   readonly value?: string;
@@ -23,7 +26,7 @@ export interface Reading {
   readonly isWritten: boolean;
 }
 
-/** All that one step is about, at one moment. */
+/** All the state that one step concerns, either before or after the step. */
 export interface Side {
   readonly item: State;
   readonly entry: Entry | undefined;
@@ -31,18 +34,18 @@ export interface Side {
   readonly tx: Progress;
   readonly read: Reading;
   readonly writes: 0 | 1;
-  /** Once a split has given the item to a child: the floor that is left to the parent. */
+  /** Set once a split has moved the item to a child: the timestamp floor that the parent keeps. */
   readonly parentFloor?: Stamp;
 }
 
 export interface Claim {
   readonly action: string;
-  /** Of its transaction; '': it has none. */
+  /** The timestamp of the step's transaction, or '' if it has none. */
   readonly stamp: Stamp;
   readonly key?: string;
   readonly op?: Op;
   readonly decision?: Decision;
-  /** It was taken by another group than the one that has its key. */
+  /** The step was taken by a group that does not own its key. */
   readonly isElsewhere?: boolean;
 }
 
@@ -52,9 +55,10 @@ export interface Judged {
   readonly after: Side;
 }
 
+/** Maps the timestamps, keys and values of one step to the small integers that the spec uses. */
 class Names {
   readonly t: number;
-  /** The step's own comes first. */
+  /** The step's own key comes first. */
   readonly keys: readonly string[];
   readonly #claim: Claim;
   readonly #stamps: readonly Stamp[];
@@ -119,7 +123,7 @@ function viewOf(side: Side, names: Names): View {
     released: ofTx(names.numbersOf(tx.released)),
     writes,
     reads: [{ ...read, value: names.value(read.value) }],
-    // No guard asks when that was.
+    // No guard depends on the time of the commit.
     commits: new Set(tx.sent.has('commit') ? [{ tx: t, at: nowMs }] : []),
     moments: new Set([0]),
   };
