@@ -1,4 +1,4 @@
-/** What every place for buckets has to do. */
+/** The tests that every backend for import and export buckets must pass. */
 import { mkdir, mkdtemp, readdir, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -36,8 +36,8 @@ async function contentOf(buckets: Buckets, key: string, bytes: number): Promise<
   return Buffer.concat(pieces);
 }
 
-describe.each(['directory', 's3'] as const)('buckets in a %s', (kind) => {
-  it('lists the files of one bucket whose keys begin alike', async () => {
+describe.each(['directory', 's3'] as const)('buckets backed by %s', (kind) => {
+  it('lists the files of one bucket that have a key prefix', async () => {
     for (const key of ['ab/é d', 'a/2', 'b', 'a/1', 'a/x/y'])
       await all[kind].put('one', key, Buffer.from('xy'));
     await all[kind].put('one-more', 'a/3', Buffer.from('z'));
@@ -49,7 +49,7 @@ describe.each(['directory', 's3'] as const)('buckets in a %s', (kind) => {
     expect(await all[kind].list('none', '')).toEqual([]);
   });
 
-  it('reads a long file in pieces, and tells of one that has changed', async () => {
+  it('reads a long file in chunks, and reports a file that has changed', async () => {
     const bytes = Buffer.alloc((4 << 20) + 5, 'abcdefg');
     await all[kind].put('long', 'file', bytes);
     expect((await contentOf(all[kind], 'file', bytes.length)).equals(bytes)).toBe(true);
@@ -67,14 +67,14 @@ describe.each(['directory', 's3'] as const)('buckets in a %s', (kind) => {
     ['one', '..\\x'],
     ['one', 'x\0'],
     ['one', 'x'.repeat(201)],
-  ])('refuses %j with %j', async (bucket, key) => {
+  ])('rejects the bucket %j with the key %j', async (bucket, key) => {
     const refused = { name: 'BucketRefused', code: 'S3InvalidKey' };
     await expect(all[kind].put(bucket, key, Buffer.from('x'))).rejects.toMatchObject(refused);
     await expect(all[kind].list(bucket, key)).rejects.toMatchObject(refused);
   });
 });
 
-it('follows no link within a bucket, and tells of a file where a folder has to be', async () => {
+it('follows no symlink within a bucket, and reports a file where a directory is needed', async () => {
   const [outside, bucket] = [join(folder, 'outside'), join(folder, 'buckets', 'linked')];
   for (const each of [outside, bucket]) await mkdir(each, { recursive: true });
   await writeFile(join(outside, 'own'), 'x');
@@ -89,7 +89,7 @@ it('follows no link within a bucket, and tells of a file where a folder has to b
   await expect(put('plain/file')).rejects.toThrow('s3://linked/plain/file cannot be used: ENOTDIR');
 });
 
-it.skipIf(process.platform !== 'linux')('tells of a name that is not in UTF-8', async () => {
+it.skipIf(process.platform !== 'linux')('reports a file name that is not valid UTF-8', async () => {
   const bucket = join(folder, 'buckets', 'latin');
   await mkdir(bucket, { recursive: true });
   await writeFile(Buffer.concat([Buffer.from(`${bucket}/`), Buffer.from('é.csv', 'latin1')]), 'x');

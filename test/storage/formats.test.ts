@@ -1,7 +1,10 @@
 /**
- * The formats of the storage's files. What must hold: files of every format that was ever released
- * are read for ever; what is written does not change without a new format; a newer one is refused,
- * and nothing is touched.
+ * The file formats of the storage layer.
+ *
+ * Invariants:
+ * - Files of every released format stay readable forever.
+ * - The bytes that are written change only with a new format version.
+ * - A file of a newer format is rejected, and nothing is modified.
  */
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -37,7 +40,7 @@ afterAll(() => rmSync(root, { recursive: true }));
 
 const formats = readdirSync(golden).filter((name) => name.startsWith('format-'));
 
-/** A copy of golden files that may be written to. */
+/** Returns a writable copy of golden files. */
 function copyOf(format: string, what: string): string {
   const copy = mkdtempSync(join(root, `${what}-`));
   cpSync(join(golden, format, what), copy, { recursive: true });
@@ -50,7 +53,7 @@ const contents = (folder: string): string[] =>
     .map((name) => `${name} ${readFileSync(join(folder, name)).toString('base64')}`);
 
 describe.each(formats)('files of %s', (format) => {
-  it('of a log are read: entries, a repair in its place, and a group that began anew', async () => {
+  it('reads a log with entries, a repaired record and a group that was reset', async () => {
     const disk = await realDisk(copyOf(format, 'log'));
     const recovered = new Recovered();
     const log = await LogFile.open(disk, { ...options, onRecord: recovered.onRecord });
@@ -61,7 +64,7 @@ describe.each(formats)('files of %s', (format) => {
     await log.close();
   });
 
-  it('of an item store are read', async () => {
+  it('reads an item store', async () => {
     const folder = copyOf(format, 'items');
     const engine = await diskEngine(await realDisk(folder), join(folder, 'items'));
     const store = await ItemStore.open(engine, { pendingBytesMax: 1 });
@@ -75,7 +78,7 @@ describe.each(formats)('files of %s', (format) => {
     await store.close();
   });
 
-  it('of an archive are read', async () => {
+  it('reads an archive', async () => {
     const archive = new Archive(diskStore(await realDisk(copyOf(format, 'archive'))));
     expect([await archive.through(5), await archive.verify(5)]).toEqual([4, []]);
     const found = [];
@@ -128,7 +131,7 @@ describe('a file of a newer format', () => {
   it.each([
     ['a manifest', 'manifest-b', manifestKind],
     ['the last segment', undefined, segmentKind],
-  ])('%s of a log is refused, and nothing is touched', async (_, name, kind) => {
+  ])('%s of a log is rejected, and nothing is modified', async (_, name, kind) => {
     const folder = copyOf('format-1', 'log');
     const last = readdirSync(folder)
       .filter((one) => one.endsWith('.wal'))
@@ -141,7 +144,7 @@ describe('a file of a newer format', () => {
     expect(contents(folder)).toEqual(before);
   });
 
-  it('of an archive is refused', async () => {
+  it('is rejected in an archive', async () => {
     const folder = copyOf('format-1', 'archive');
     newer(join(folder, archivedName(5, 3, 4)), archiveKind);
     const archive = new Archive(diskStore(await realDisk(folder)));

@@ -1,4 +1,7 @@
-/** Whose data a folder holds, whatever happens to the files that tell it. */
+/**
+ * The identity files, which record which region and node a data directory belongs to, under damage
+ * and crashes.
+ */
 import { describe, expect, it } from 'vitest';
 import { writePrefix } from '../../src/storage/fileFormat.ts';
 import {
@@ -25,7 +28,7 @@ async function flip(disk: Disk, name: string, at: number): Promise<void> {
   await file.close();
 }
 
-/** A file of each format. They are never made anew. */
+/** A golden file of each format, in base64. Never regenerate these. */
 const kept = {
   1:
     'dHJpYWRpZG4BAAAA+Wlp20Q6YxJ7InJlZ2lvbiI6InNob3AiLCJub2RlIjoibjEiLCJoaXN0b3J5IjoiMDEyMzQ1' +
@@ -37,8 +40,8 @@ const kept = {
     'ImNyYzMyIiwiZ3JhbnRNcyI6MjEwMCwiZGlzayI6IjAxMjM0NTY3ODlhYiIsImJlYXJzIjp0cnVlfQ==',
 } as const;
 
-describe('the identity of a folder', () => {
-  it('of each format is read for ever', async () => {
+describe('the identity of a data directory', () => {
+  it('is readable in every released format', async () => {
     const first = {
       ...{ region: 'shop', node: 'n1', history: '0123456789abcdef01234567' },
       ...{ groups: ['n1-1 on n1 (storage)'], placement: 'crc32', grantMs: 2_100 },
@@ -51,13 +54,13 @@ describe('the identity of a folder', () => {
       const disk = memoryDisk();
       await replaceFile(disk, identityNames[0], Buffer.from(bytes, 'base64'));
       expect(await readIdentity(disk)).toEqual(expected);
-      // What is written does not change without a new format.
+      // The bytes that are written change only with a new format version.
       await writeIdentity(disk, expected);
       expect((await readWhole(disk, identityNames[1]))?.toString('base64')).toBe(bytes);
     }
   });
 
-  it('is none in an empty one, and what was written last', async () => {
+  it('is undefined in an empty directory, and otherwise the one written last', async () => {
     const disk = memoryDisk();
     expect(await readIdentity(disk)).toBeUndefined();
     await writeIdentity(disk, { ...identity, history: '' });
@@ -65,7 +68,7 @@ describe('the identity of a folder', () => {
     expect(await readIdentity(disk)).toEqual(identity);
   });
 
-  it('survives the loss of any byte of one copy, and is not made up where both are damaged', async () => {
+  it('survives damage to any byte of one copy, and is undefined if both copies are damaged', async () => {
     for (const name of identityNames) {
       const disk = memoryDisk();
       await writeIdentity(disk, identity);
@@ -82,7 +85,7 @@ describe('the identity of a folder', () => {
     expect(await readIdentity(disk)).toBeUndefined();
   });
 
-  it('is the old one or the new one where a crash falls between the two copies', async () => {
+  it('is either the old or the new one after a crash between writing the two copies', async () => {
     const disk = memoryDisk();
     await writeIdentity(disk, identity);
     const newer = { ...identity, grantMs: 9 };
@@ -100,7 +103,7 @@ describe('the identity of a folder', () => {
     expect(await readIdentity(disk)).toEqual(identity);
   });
 
-  it('of a newer format is refused', async () => {
+  it('is rejected if it has a newer format', async () => {
     const disk = memoryDisk();
     await writeIdentity(disk, identity);
     const file = await disk.open(identityNames[1], 'existing');

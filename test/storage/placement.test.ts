@@ -1,4 +1,4 @@
-/** Where the items of tables stand that have groups for themselves. */
+/** The placement of items in tables that have their own groups. */
 import { expect, it } from 'vitest';
 import {
   evenParts,
@@ -22,6 +22,6 @@ it.each([1, 2, 3, 7, 64])('spreads partition keys evenly over %i parts', (count)
   for (const each of found) expect(Math.abs(each / 2_000 - 1)).toBeLessThan(0.15);
 });
 
-it('finds what a group has for itself there, whatever it is called', () => {
+it('routes a group-local key to its group, whatever the name of the key', () => {
   expect(itemGroupOf(keyInGroup(1_000_042, 'marks'), 8)).toBe(1_000_042);
 });

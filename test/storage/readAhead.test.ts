@@ -1,9 +1,13 @@
-/** What is read while its reader works on the one before. */
+/**
+ * Prefetching: the next value of an iterator is read while the consumer processes the current one.
+ */
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { readAhead } from '../../src/storage/readAhead.ts';
 
-/** 1 to 3, each after a turn of the event loop; the one that `fails` is not there. */
+/**
+ * Yields 1 to 3, each after a turn of the event loop. Throws instead of yielding the value `fails`.
+ */
 async function* counted(log: string[], fails = 0): AsyncGenerator<number> {
   try {
     for (const each of [1, 2, 3]) {
@@ -22,13 +26,13 @@ async function work(log: string[], each: number): Promise<void> {
   log.push(`done ${each}`);
 }
 
-it('is one ahead, and no more', async () => {
+it('reads exactly one value ahead', async () => {
   const log: string[] = [];
   for await (const each of readAhead(counted(log))) await work(log, each);
   expect(log.join()).toBe('read 1,read 2,done 1,read 3,done 2,closed,done 3');
 });
 
-it('tells a failure in its turn', async () => {
+it('throws a failure only after the earlier values have been consumed', async () => {
   const log: string[] = [];
   const all = async (): Promise<void> => {
     for await (const each of readAhead(counted(log, 2))) await work(log, each);
@@ -40,7 +44,7 @@ it('tells a failure in its turn', async () => {
 it.each([
   [0, 'read 1,read 2,closed'],
   [2, 'read 1,closed'],
-])('has nothing under way once its reader has left, failing at %i', async (fails, happened) => {
+])('leaves no read in flight once the consumer has stopped (failing at value %i)', async (fails, happened) => {
   const log: string[] = [];
   for await (const _ of readAhead(counted(log, fails))) break;
   expect(log.join()).toBe(happened);

@@ -1,4 +1,7 @@
-/** The archive in an object store: what is listed is there, whole, and equal to what was chosen. */
+/**
+ * The archive in an object store. Every listed segment must exist, be intact, and equal the chosen
+ * entries.
+ */
 import { describe, expect, it } from 'vitest';
 import { Archive } from '../../../src/storage/archive/archive.ts';
 import { archivedName, manifestName } from '../../../src/storage/archive/archiveManifest.ts';
@@ -41,7 +44,7 @@ const expected = entriesOf(1, 12).map(
 );
 
 describe('the archive', () => {
-  it('gives back any range of slots, and tells how far it goes', async () => {
+  it('returns any range of slots, and reports its last slot', async () => {
     const { archive } = await filled();
     expect(await archive.through(group)).toBe(12);
     expect(await archive.through(4)).toBe(0);
@@ -52,7 +55,7 @@ describe('the archive', () => {
   });
 
   it.each([1, 5])(
-    'lists nothing that is gone if it is emptied at any point of adding slot %i',
+    'lists no missing segment if the store is emptied at any point while slot %i is added',
     async (first) => {
       for (let at = 0, wasEmptied = true; wasEmptied; at += 1) {
         const store = diskStore(new SimulatedDisk());
@@ -76,7 +79,7 @@ describe('the archive', () => {
     },
   );
 
-  it('takes no entries that leave a hole, none twice, and none that were damaged in memory', async () => {
+  it('rejects entries that leave a gap, are duplicates, or were corrupted in memory', async () => {
     const { archive, disk } = await filled();
     const before = await disk.list();
     expect(await archive.add(group, entriesOf(14, 15))).toBe(12);
@@ -87,7 +90,7 @@ describe('the archive', () => {
     expect(await disk.list()).toEqual(before);
   });
 
-  it('lists no segment that is not read back as it was written', async () => {
+  it('does not list a segment that reads back differently from what was written', async () => {
     const disk = new SimulatedDisk();
     const store = diskStore(disk);
     const flipping: ObjectStore = {
@@ -103,7 +106,7 @@ describe('the archive', () => {
     expect(await new Archive(store).add(group, entriesOf(1, 3))).toBe(3);
   });
 
-  it('finds every flipped bit, and gives back nothing else than what was chosen', async () => {
+  it('detects every flipped bit, and never returns anything but the chosen entries', async () => {
     const { disk } = await filled();
     let flips = 0;
     for (const [name, { cached }] of disk.files) {
@@ -122,7 +125,7 @@ describe('the archive', () => {
     expect(flips).toBeGreaterThan(500);
   });
 
-  it('finds every segment that is lost, and mends it from a live replica', async () => {
+  it('detects every lost segment, and repairs it from a live replica', async () => {
     for (const [first, last] of [
       [1, 4],
       [5, 5],
@@ -142,7 +145,7 @@ describe('the archive', () => {
     }
   });
 
-  it('misses no manifest where whoever adds ends before it, and the next one too', async () => {
+  it('reports no missing manifest when two writers in a row crash before writing it', async () => {
     const store = diskStore(new SimulatedDisk());
     for (const last of [1, 2]) {
       let hasPut = false;
@@ -158,7 +161,7 @@ describe('the archive', () => {
     expect(await new Archive(store).through(group)).toBe(2);
   });
 
-  it('finds no hole where a segment that is not listed yet goes on from one that overlaps the list', async () => {
+  it('reports no gap when an unlisted segment continues from one that overlaps the listed ones', async () => {
     const { disk, archive } = await filled();
     const put = (first: number, last: number): Promise<void> =>
       diskStore(disk).put(
@@ -171,7 +174,7 @@ describe('the archive', () => {
     expect(await archive.verify(group)).toEqual([]);
   });
 
-  it('finds a hole that a lost manifest and a lost segment leave', async () => {
+  it('detects the gap left by a lost manifest and a lost segment', async () => {
     const { disk, archive } = await filled();
     await disk.remove(manifestName(group));
     expect(await archive.through(group)).toBe(12);
@@ -181,7 +184,7 @@ describe('the archive', () => {
     expect(await archive.verify(group)).toContainEqual({ kind: 'hole', first: 5, last: 5 });
   });
 
-  it('finds nothing wrong where the first segment was put, and its list not written', async () => {
+  it('reports no problem when the first segment was written but its manifest was not', async () => {
     const disk = new SimulatedDisk();
     const store = diskStore(disk);
     await store.put(archivedName(group, 1, 4), encodeSegment(group, entriesOf(1, 4)));
@@ -189,7 +192,7 @@ describe('the archive', () => {
     expect([await archive.through(group), await archive.verify(group)]).toEqual([4, []]);
   });
 
-  it('finds what another listed that overlaps with what the manifest lists', async () => {
+  it('finds segments listed by another writer that overlap those in the manifest', async () => {
     const { disk, archive } = await filled();
     const older = await diskStore(disk).get(manifestName(group));
     await archive.add(group, entriesOf(13, 30));
@@ -206,7 +209,7 @@ describe('the archive', () => {
     expect(await archive.verify(group)).toEqual([{ kind: 'missing', first: 13, last: 30 }]);
   });
 
-  it('keeps what was listed through any crash', async () => {
+  it('keeps the listed segments through any crash', async () => {
     const whole = new SimulatedDisk();
     let operations = 0;
     whole.hook = () => (operations += 1);
@@ -243,7 +246,7 @@ describe('the archive', () => {
     }
   });
 
-  it('has a manifest that does not grow with age, and reads the pages of what is asked for', async () => {
+  it('keeps its manifest bounded in size, and reads only the pages that a request needs', async () => {
     const disk = new SimulatedDisk();
     const asked: string[] = [];
     const store = diskStore(disk);
@@ -276,7 +279,7 @@ describe('the archive', () => {
     expect(await archive.relist(group)).toBe(false);
   });
 
-  it('does not know the times of what was archived before there were any', async () => {
+  it('does not know the times of slots that were archived before times were recorded', async () => {
     const { archive } = await filled();
     expect(await archive.slotAt(group, 1_000)).toBeUndefined();
     await archive.add(group, entriesOf(13, 14), { marks: [{ slot: 14, atMs: 500 }] });
@@ -286,7 +289,7 @@ describe('the archive', () => {
     ]);
   });
 
-  it('is enough to build a replica that equals the live one', async () => {
+  it('suffices to rebuild a replica that equals the live one', async () => {
     const { archive } = await filled();
     const options = { pendingBytesMax: 64 };
     const live = await ItemStore.open(await memoryEngine(), options);

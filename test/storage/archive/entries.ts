@@ -1,4 +1,4 @@
-/** Commands as an archive keeps them, and what they do to the items. */
+/** Sample archive entries, and the item writes that they stand for. */
 import type { Archive } from '../../../src/storage/archive/archive.ts';
 import type { Mark } from '../../../src/storage/archive/archiveManifest.ts';
 import type { ArchivedEntry } from '../../../src/storage/archive/archiveSegment.ts';
@@ -19,7 +19,7 @@ export const writesOf = ({ body }: ArchivedEntry): ItemWrite[] => {
   return [{ key: Buffer.from(key), value: Buffer.from(value) }];
 };
 
-/** As the archive of a group begins that split from another one, with one item. */
+/** Starts the archive of a group that split off from another, with a snapshot of one item. */
 export async function addBirth(archive: Archive, group: number, birth: Mark): Promise<void> {
   const items = async function* (): AsyncGenerator<Item> {
     yield { key: Buffer.from('k'), value: Buffer.from('v') };

@@ -1,4 +1,4 @@
-/** A busy group leaves some 17,000 names a day. */
+/** Object stores with many objects. A busy group creates about 17,000 a day. */
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,19 +8,19 @@ import { directoryStore } from '../../../src/storage/archive/directoryStore.ts';
 import { diskStore } from '../../../src/storage/archive/objectStore.ts';
 import { memoryDisk } from '../../../src/world/memoryDisk.ts';
 
-it('lists more names of a folder than a call takes arguments', async () => {
+it('lists more names in a directory than a function call can take as arguments', async () => {
   const root = mkdtempSync(join(tmpdir(), 'triad-many-names-'));
   onTestFinished(() => rmSync(root, { recursive: true }));
   mkdirSync(join(root, groupName(1)));
   const folder = groupName(1);
   const names = Array.from({ length: 200_000 }, (_, i) => `${folder}-${1_000_000 + i}`);
-  // So many real files would take a minute.
+  // The listing is faked, because creating this many real files would take a minute.
   const store = directoryStore(root, async () => ({ ...memoryDisk(), list: async () => names }));
 
   expect((await store.list(groupsPrefix)).length).toBe(names.length);
 });
 
-it('deletes without reading the folder', async () => {
+it('deletes an object without listing the directory', async () => {
   const disk = memoryDisk();
   const list = vi.fn(() => disk.list());
   const store = diskStore({ ...disk, list });

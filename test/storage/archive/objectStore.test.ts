@@ -1,4 +1,4 @@
-/** One suite for every object store. */
+/** The tests that every implementation of an object store must pass. */
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -23,7 +23,7 @@ afterAll(async () => {
 });
 
 let server: S3Server | undefined;
-/** The process of the S3 server, and the credentials it knows. */
+/** Starts the S3 server once, and puts its credentials into the environment. */
 async function s3(): Promise<S3Server> {
   if (server !== undefined) return server;
   server = await s3Server();
@@ -33,13 +33,13 @@ async function s3(): Promise<S3Server> {
 }
 
 const stores: Record<string, () => Promise<ObjectStore>> = {
-  'a folder of a disk': async () => diskStore(memoryDisk()),
+  'a directory on a disk in memory': async () => diskStore(memoryDisk()),
   'a directory': async () => directoryStore(join(root, 'a/b')),
-  'a simulated one': async () => simulatedObjects(),
-  'a bucket of S3': async () => s3Store({ ...(await s3()).archive, pageMax: 50 }),
+  'the simulated store': async () => simulatedObjects(),
+  'an S3 bucket': async () => s3Store({ ...(await s3()).archive, pageMax: 50 }),
 };
 
-/** Its processes wait for the clock of their world, which goes on as long as anybody waits. */
+/** The simulated store responds in simulated time, so every call also advances the simulation. */
 function simulatedObjects(): ObjectStore {
   const events = new Events();
   const random = new SeededRandom(1);
@@ -67,7 +67,7 @@ for (const [kind, make] of Object.entries(stores)) {
       store = await make();
     });
 
-    it('gives back what was put, byte for byte, and the newest of it', async () => {
+    it('returns the latest bytes that were put, unchanged', async () => {
       const every = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte));
       const large = Buffer.alloc(3_000_000, every);
       for (const bytes of [every, Buffer.alloc(0), large]) {
@@ -76,13 +76,13 @@ for (const [kind, make] of Object.entries(stores)) {
       }
     });
 
-    it('has nothing where nothing was put', async () => {
+    it('finds nothing under a name that was never put', async () => {
       expect(await store.get(nameOf(2, '-x'))).toBeUndefined();
       expect(await store.list(nameOf(2))).toEqual([]);
       await store.delete(nameOf(2, '-x'));
     });
 
-    it('lists the names that begin so, all of them and in order', async () => {
+    it('lists all names with a prefix, in order', async () => {
       const names = Array.from({ length: 120 }, (_, i) => nameOf(3, `-${100 + i}.segment`));
       for (let at = 0; at < names.length; at += 40) {
         const some = names.slice(at, at + 40).reverse();
@@ -96,7 +96,7 @@ for (const [kind, make] of Object.entries(stores)) {
       );
     });
 
-    it('lists from after a name on', async () => {
+    it('lists the names after a given name', async () => {
       const rest = (await store.list(nameOf(3))).slice(11);
       const after = nameOf(3, '-110.segment');
       expect(await store.list(nameOf(3), Infinity, after)).toEqual(rest);
@@ -104,12 +104,12 @@ for (const [kind, make] of Object.entries(stores)) {
       expect(await store.list('group-', 1, nameOf(4))).toEqual([nameOf(33, '-1')]);
     });
 
-    it('tells by a few names whether anything begins so', async () => {
+    it('shows with a limited listing whether any name has a prefix', async () => {
       expect(await store.list('none-', 1)).toEqual([]);
       expect((await store.list('group-', 1))[0]).toBe(nameOf(1, '-x'));
     });
 
-    it('forgets what was deleted', async () => {
+    it('no longer has a deleted object', async () => {
       await store.put(nameOf(4, '-a'), Buffer.from('a'));
       await store.put(nameOf(4, '-b'), Buffer.from('b'));
       await store.delete(nameOf(4, '-a'));
@@ -117,7 +117,7 @@ for (const [kind, make] of Object.entries(stores)) {
       expect(await store.get(nameOf(4, '-a'))).toBeUndefined();
     });
 
-    it('holds one of the objects whole that are put under one name at once', async () => {
+    it('keeps exactly one complete object after concurrent puts to the same name', async () => {
       const puts = Array.from({ length: 12 }, (_, i) => Buffer.alloc(100_000 + i, 65 + i));
       await Promise.all(puts.map((bytes) => store.put(nameOf(5, '-x'), bytes)));
       const found = await store.get(nameOf(5, '-x'));
@@ -128,7 +128,7 @@ for (const [kind, make] of Object.entries(stores)) {
 }
 
 describe('a directory', () => {
-  it('is made by putting alone, and keeps the objects of one group in one folder', async () => {
+  it('is created only by a put, and keeps the objects of each group in one subdirectory', async () => {
     const path = join(root, 'fresh');
     const store = directoryStore(path);
     await store.get(nameOf(1, '-x'));
@@ -143,8 +143,8 @@ describe('a directory', () => {
   });
 });
 
-describe('a bucket of S3', () => {
-  it('holds what two regions put under their prefixes apart', async () => {
+describe('an S3 bucket', () => {
+  it('keeps the objects of two regions apart by their prefixes', async () => {
     const { archive } = await s3();
     const [one, other] = ['x/', 'y/'].map((prefix) => s3Store({ ...archive, prefix }));
     await one!.put(nameOf(1, '-a'), Buffer.from('one'));
@@ -155,7 +155,7 @@ describe('a bucket of S3', () => {
     expect(await one!.list(nameOf(1))).toEqual([nameOf(1, '-a')]);
   });
 
-  it('that is not there, or does not let in, is told with what was asked', async () => {
+  it('reports a missing bucket together with the failed operation', async () => {
     const { archive } = await s3();
     const elsewhere = s3Store({ ...archive, bucket: 'no-such-bucket' });
     const name = nameOf(1, '-a');
@@ -168,7 +168,7 @@ describe('a bucket of S3', () => {
     );
   });
 
-  it('fails what is under way when it is closed', async () => {
+  it('fails requests in flight when it is closed', async () => {
     const { archive } = await s3();
     const store = s3Store({ ...archive, endpoint: 'http://127.0.0.1:1' });
     const put = expect(store.put(nameOf(1, '-a'), Buffer.from('x'))).rejects.toThrow(/putting/);

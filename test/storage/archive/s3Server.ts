@@ -1,4 +1,4 @@
-/** An S3-compatible server as a process of its own, with an empty bucket, on a port of its choice. */
+/** Runs an S3-compatible server in a child process, with an empty bucket, on a free port. */
 import { execa } from 'execa';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -7,7 +7,7 @@ import type { S3StoreOptions } from '../../../src/storage/archive/s3Store.ts';
 
 export interface S3Server {
   readonly archive: Required<Omit<S3StoreOptions, 'region' | 'pageMax' | 'clock' | 'limitMs'>>;
-  /** What a process that archives there is to find in its environment. */
+  /** The environment variables that a process needs to archive to this server. */
   readonly environment: Readonly<Record<string, string>>;
   readonly folder: string;
   close(): Promise<void>;
@@ -24,7 +24,7 @@ export async function s3Server(): Promise<S3Server> {
   const folder = mkdtempSync(join(tmpdir(), 'triad-s3-'));
   const program = join(import.meta.dirname, '../../../node_modules/s3rver/bin/s3rver.js');
   const at = ['--directory', folder, '--address', '127.0.0.1', '--port', '0'];
-  // It encrypts where a list goes on by means that are legacy by now.
+  // s3rver encrypts its continuation tokens with a cipher that OpenSSL now considers legacy.
   const legacy = '--openssl-legacy-provider';
   const wholePuts = join(import.meta.dirname, 'wholePuts.mjs');
   const args = [legacy, '--import', wholePuts, program, ...at, '--configure-bucket', bucket];

@@ -1,4 +1,7 @@
-/** Snapshots: nobody replays what came before one, and what is older than it has to be leaves. */
+/**
+ * Archive snapshots: a rebuild replays only the slots after a snapshot, and data older than the
+ * retention period is removed.
+ */
 import { describe, expect, it, vi } from 'vitest';
 import { Keeping } from '../../../src/services/node/archiving/keeping.ts';
 import { Archive } from '../../../src/storage/archive/archive.ts';
@@ -16,12 +19,15 @@ const group = 3;
 const step = 10;
 const atMs = (slot: number): number => 1_000 * slot;
 
-/** Ten slots a segment, one a second; a snapshot where it is asked for. */
+/**
+ * Creates an archive with ten slots per segment, one slot per second, and snapshots at the given
+ * slots.
+ */
 async function filled(through: number, snapshots: readonly number[] = []) {
   const disk = new SimulatedDisk();
-  const asked: string[] = [];
+  const fetched: string[] = [];
   const plain = diskStore(disk);
-  const store: ObjectStore = { ...plain, get: (name) => (asked.push(name), plain.get(name)) };
+  const store: ObjectStore = { ...plain, get: (name) => (fetched.push(name), plain.get(name)) };
   const archive = new Archive(store);
   await add(archive, 1, through);
   for (const upTo of snapshots) {
@@ -29,8 +35,8 @@ async function filled(through: number, snapshots: readonly number[] = []) {
     await copy.build();
     await copy.save();
   }
-  asked.length = 0;
-  return { disk, archive, asked };
+  fetched.length = 0;
+  return { disk, archive, fetched };
 }
 
 async function add(archive: Archive, from: number, to: number, keepFromMs?: number) {
@@ -46,24 +52,24 @@ const rebuilt = async (archive: Archive, upTo: number) =>
   (await rebuiltChecksum(archive, await memoryEngine(), { group, upTo, writesOf })).sum;
 
 describe('a snapshot', () => {
-  it('is where a copy is rebuilt from, and the same comes of it', async () => {
-    const [plain, { archive, asked }] = [await filled(60), await filled(60, [35])];
+  it('is the starting point of a rebuild, and gives the same result as a full replay', async () => {
+    const [plain, { archive, fetched }] = [await filled(60), await filled(60, [35])];
     expect(await archive.snapshots(group).slots()).toEqual([35]);
     for (const upTo of [34, 35, 36, 60]) {
-      asked.length = 0;
+      fetched.length = 0;
       expect(await rebuilt(archive, upTo)).toBe(await rebuilt(plain.archive, upTo));
-      const segments = asked.filter((name) => name.endsWith('.segment'));
+      const segments = fetched.filter((name) => name.endsWith('.segment'));
       expect(segments).toHaveLength({ 34: 4, 35: 0, 36: 1, 60: 3 }[upTo]!);
     }
     expect(await archive.verify(group)).toEqual([]);
   });
 
-  it('is made where that costs less than what was replayed', async () => {
+  it('is taken only if it is cheaper than the replay that it saves', async () => {
     const { archive } = await filled(60, [20, 22, 60]);
     expect(await archive.snapshots(group).slots()).toEqual([20, 60]);
   });
 
-  it('does not count where its parts have left while it was written', async () => {
+  it('is not listed if its parts were removed while it was being written', async () => {
     const { archive } = await filled(10);
     const snapshots = archive.snapshots(group);
     async function* items(): AsyncGenerator<{ key: Buffer; value: Buffer }> {
@@ -75,7 +81,7 @@ describe('a snapshot', () => {
     expect(await snapshots.slots()).toEqual([]);
   });
 
-  it('is copied to another archive as it is read, and counts there once all of it is', async () => {
+  it('is copied to another archive as it is read, and is listed there only once complete', async () => {
     const [{ archive }, other] = [await filled(10), await filled(10)];
     const [from, to] = [archive.snapshots(group), other.archive.snapshots(group)];
     async function* parts(): AsyncGenerator<{ key: Buffer; value: Buffer }> {
@@ -90,7 +96,7 @@ describe('a snapshot', () => {
     expect(await to.facts(10)).toEqual(await from.facts(10));
   });
 
-  it('takes no part for its own that is whole in itself, and of another one of its slot', async () => {
+  it('rejects an intact part that belongs to another snapshot of the same slot', async () => {
     const [mine, other] = [await filled(10, [10]), await filled(10)];
     async function* items(): AsyncGenerator<{ key: Buffer; value: Buffer }> {
       yield { key: Buffer.from('k'), value: Buffer.from('never written') };
@@ -103,7 +109,7 @@ describe('a snapshot', () => {
     );
   });
 
-  it('that was never finished leaves, unless somebody may still be writing it', async () => {
+  it('that was never finished is removed, unless a writer may still be working on it', async () => {
     const { disk, archive } = await filled(60, [20, 40, 60]);
     for (const name of await disk.list())
       if (/\.snapshot-0*[46]0/.test(name)) await disk.remove(name);
@@ -112,7 +118,7 @@ describe('a snapshot', () => {
     expect(parts).toEqual(['20', '60']);
   });
 
-  it('counts whole alone: any flipped bit is found, and the one before it taken', async () => {
+  it('is used only if intact: any flipped bit is detected, and the previous snapshot is used instead', async () => {
     const { disk, archive } = await filled(60, [20, 60]);
     const right = await rebuilt(archive, 60);
     const names = [...disk.files.keys()].filter((name) => /\.(snapshot|items)-0*60/.test(name));
@@ -129,11 +135,12 @@ describe('a snapshot', () => {
   });
 });
 
-describe('what is older than it has to be', () => {
-  it('leaves up to the last snapshot before then, and the rest goes on', async () => {
+describe('data older than the retention period', () => {
+  it('is removed up to the last snapshot before the cutoff, and the rest stays usable', async () => {
     const { disk, archive } = await filled(60, [20, 45]);
     const right = await rebuilt(archive, 60);
-    // At slot 44 no later snapshot helps: the one of slot 20 is needed still.
+    // With a cutoff at slot 44, the snapshot of slot 45 is too late, so the one of slot 20 is still
+    // needed.
     await add(archive, 61, 70, atMs(44));
     expect([await archive.slotAt(group, atMs(20)), await archive.slotAt(group, atMs(19))]).toEqual([
       20,
@@ -146,7 +153,8 @@ describe('what is older than it has to be', () => {
     expect(await rebuilt(archive, 60)).toBe(right);
     await expect(rebuilt(archive, 44)).rejects.toThrow(/holds no slot 21|missing/);
 
-    // What is listed no more is removed once nobody can be adding from before.
+    // Unlisted objects are deleted only on the second call, when no writer can still be using an
+    // older manifest.
     const before = (await disk.list()).length;
     const first = await archive.removeBefore(group, 1);
     expect([first, (await disk.list()).length]).toEqual([41, before]);
@@ -157,25 +165,25 @@ describe('what is older than it has to be', () => {
     expect(await rebuilt(archive, 60)).toBe(right);
     await add(archive, 81, 90);
 
-    // Without its manifest it is found by its names.
+    // Without its manifest, the archive is reconstructed from the object names.
     await disk.remove(manifestName(group));
     expect([await archive.through(group), await rebuilt(archive, 60)]).toEqual([90, right]);
   });
 
   it.each([
-    { when: 'nothing is due by the own clock', own: 10, region: 99, asks: 0, first: 1 },
-    { when: 'the own clock is ahead', own: 99, region: 25, asks: 1, first: 11 },
-    { when: "the region's is ahead", own: 25, region: 99, asks: 1, first: 11 },
-    { when: 'nobody else tells the time', own: 99, region: undefined, asks: 1, first: 1 },
-  ])('begins at slot $first where $when', async ({ own, region, asks, first }) => {
+    { when: 'nothing has expired by the local clock', local: 10, region: 99, timeRequests: 0, first: 1 },
+    { when: 'the local clock is ahead', local: 99, region: 25, timeRequests: 1, first: 11 },
+    { when: "the region's clock is ahead", local: 25, region: 99, timeRequests: 1, first: 11 },
+    { when: "the region's time is unavailable", local: 99, region: undefined, timeRequests: 1, first: 1 },
+  ])('is kept from slot $first when $when', async ({ local, region, timeRequests, first }) => {
     const { archive } = await filled(60, [20, 45]);
     const regionMs = vi.fn(async () => (region ? atMs(region) : Promise.reject(new Error('away'))));
-    const keeping = new Keeping({ clock: realClock, wallMs: () => atMs(own), regionMs, keepMs: 0 });
+    const keeping = new Keeping({ clock: realClock, wallMs: () => atMs(local), regionMs, keepMs: 0 });
     expect(await archive.add(group, entriesOf(61, 70), keeping.from(group))).toBe(70);
-    expect([regionMs.mock.calls.length, await archive.firstOf(group)]).toEqual([asks, first]);
+    expect([regionMs.mock.calls.length, await archive.firstOf(group)]).toEqual([timeRequests, first]);
   });
 
-  it('takes no times from what another leader has listed while a snapshot was read', async () => {
+  it('does not lose the times that another leader listed while a snapshot was being read', async () => {
     const { disk, archive } = await filled(60, [45]);
     const plain = diskStore(disk);
     let meanwhile: Promise<void> | undefined;
@@ -187,7 +195,7 @@ describe('what is older than it has to be', () => {
     expect(await archive.slotAt(group, atMs(75))).toBe(75);
   });
 
-  it('stays back to the last snapshot that is whole', async () => {
+  it('is kept back to the last intact snapshot', async () => {
     const { disk, archive } = await filled(60, [20, 45]);
     const right = await rebuilt(archive, 60);
     await disk.remove((await disk.list()).find((name) => /\.items-0*45-/.test(name))!);
@@ -195,7 +203,7 @@ describe('what is older than it has to be', () => {
     expect([await archive.firstOf(group), await rebuilt(archive, 60)]).toEqual([11, right]);
   });
 
-  it('stays where there is no snapshot to go on from', async () => {
+  it('is kept if there is no snapshot to rebuild from', async () => {
     const { archive } = await filled(30);
     await add(archive, 31, 40, atMs(35));
     expect([await archive.slotAt(group, atMs(1)), await archive.keptSinceMs(group)]).toEqual([
@@ -205,7 +213,7 @@ describe('what is older than it has to be', () => {
   });
 });
 
-it('is written in a form that changes with its format alone', async () => {
+it('writes bytes that change only with a new format version', async () => {
   const { disk } = await filled(10, [10]);
   const names = [...disk.files.keys()].filter((name) => !name.endsWith('.segment')).sort();
   const digests = names.map((name) => [name, hexOf(disk.files.get(name)!.cached).slice(0, 16)]);

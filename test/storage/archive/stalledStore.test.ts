@@ -1,4 +1,4 @@
-/** Stores that neither answer nor fail: what is asked of them ends, or is told to wait. */
+/** Object stores that hang. A request must either time out or be reported as stalled. */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -11,7 +11,7 @@ import { s3Buckets } from '../../../src/storage/buckets/s3Buckets.ts';
 import { realClock } from '../../../src/world/clock.ts';
 import { memoryDisk } from '../../../src/world/memoryDisk.ts';
 
-it('a bucket whose answer stops in its middle is given up, with the reason', async () => {
+it('a request whose response stops halfway times out, with the reason', async () => {
   const server = createServer((_, response) => {
     response.writeHead(200, { 'content-length': 1_000 }).write('the beginning');
   }).listen(0, '127.0.0.1');
@@ -30,7 +30,7 @@ it('a bucket whose answer stops in its middle is given up, with the reason', asy
   server.close();
 });
 
-it('closing aborts running and later requests, and has forgotten finished ones', async () => {
+it('closing aborts running and later requests, but not finished ones', async () => {
   const { runRequest, close } = limited({ bucket: 'some', prefix: '', forcePathStyle: true });
   const signalOf = (): Promise<AbortSignal> =>
     runRequest('getting a', ({ abortSignal }) => Promise.resolve(abortSignal));
@@ -59,7 +59,7 @@ it('a put carries the checksum that buckets with Object Lock require', async () 
   expect(checksums).toEqual(Array(2).fill('kAFQmDzST7DWlj99KOF/cg=='));
 });
 
-it('a store that is silent counts as failing after a while, and as working once it answers', async () => {
+it('a store that hangs counts as failing after a while, and as working once it responds', async () => {
   let nowMs = 0;
   let answer = (): void => undefined;
   const silent: ObjectStore = {

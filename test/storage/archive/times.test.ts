@@ -1,4 +1,7 @@
-/** Which slot a time stands for: nobody is given an earlier one because the times of later ones are lost. */
+/**
+ * Mapping a time to a slot. A lookup must never return an earlier slot because the times of later
+ * slots were lost.
+ */
 import { expect, it } from 'vitest';
 import { Archive } from '../../../src/storage/archive/archive.ts';
 import { archivedName, manifestName } from '../../../src/storage/archive/archiveManifest.ts';
@@ -10,7 +13,7 @@ import { addBirth, entriesOf } from './entries.ts';
 const group = 3;
 const atMs = (slot: number): number => 10_000 * slot;
 
-/** A segment a slot. */
+/** Adds one segment per slot. */
 async function add(store: ObjectStore, from: number, to: number): Promise<Archive> {
   const archive = new Archive(store);
   for (let slot = from; slot <= to; slot += 1)
@@ -21,7 +24,7 @@ async function add(store: ObjectStore, from: number, to: number): Promise<Archiv
 const slotsAt = (archive: Archive, slots: readonly number[]): Promise<(number | undefined)[]> =>
   Promise.all(slots.map((slot) => archive.slotAt(group, atMs(slot) + 1)));
 
-it('does not give a child as it was born where its manifest was lost', async () => {
+it('does not return the initial state of a child whose manifest was lost', async () => {
   const store = diskStore(memoryDisk());
   await addBirth(new Archive(store), group, { slot: 5, atMs: atMs(4) });
   const archive = await add(store, 6, 8);
@@ -34,7 +37,7 @@ it('does not give a child as it was born where its manifest was lost', async () 
   expect(await slotsAt(archive, [4, 7, 9])).toEqual([undefined, undefined, 9]);
 });
 
-it('does not give a group as empty whose manifest and first segment are lost', async () => {
+it('does not report a group as empty when its manifest and first segment are lost', async () => {
   const store = diskStore(memoryDisk());
   const archive = await add(store, 1, 3);
   await store.delete(manifestName(group));
@@ -42,7 +45,7 @@ it('does not give a group as empty whose manifest and first segment are lost', a
   expect(await slotsAt(archive, [3])).toEqual([undefined]);
 });
 
-it('refuses the times of a page that was listed anew, and lists no old names to tell the others', async () => {
+it('refuses the times of a page that was rebuilt, and answers others without listing old objects', async () => {
   const store = diskStore(memoryDisk());
   const archive = await add(store, 1, 390);
   const pages = (await store.list('group-')).filter((name) => name.endsWith('.page1'));
@@ -59,7 +62,7 @@ it('refuses the times of a page that was listed anew, and lists no old names to 
   expect([slots, listed]).toEqual([[127, undefined, undefined, 257], 128]);
 });
 
-it('goes on telling where one segment is not listed yet, and not where a manifest is outdated', async () => {
+it('still answers when one segment is not listed yet, but not when the manifest is outdated', async () => {
   const store = diskStore(memoryDisk());
   const archive = await add(store, 1, 2);
   const outdated = (await store.get(manifestName(group)))!;

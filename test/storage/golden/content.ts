@@ -1,4 +1,6 @@
-/** What the golden files hold; the tests that read them expect it for ever. */
+/**
+ * The contents of the golden files. Do not change them, because the files are never regenerated.
+ */
 import type { ArchivedEntry } from '../../../src/storage/archive/archiveSegment.ts';
 import type { Item } from '../../../src/storage/items/itemSnapshot.ts';
 import { checksum } from '../../../src/storage/log/record.ts';

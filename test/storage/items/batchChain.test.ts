@@ -64,7 +64,10 @@ async function journalOf(folder: string): Promise<string> {
   );
 }
 
-/** Includes numbers without a group, where leftover items would become part of a later replica. */
+/**
+ * Includes group numbers that are not in use, where leftover items would become part of a later
+ * replica.
+ */
 async function contentsOf(store: ItemStore): Promise<string> {
   const lines: string[] = [];
   for (const group of [1, 2, 3])

@@ -1,4 +1,7 @@
-/** Groups that split: their items stay where they are, and each group sees, copies and removes its own alone. */
+/**
+ * Splits in the item store. Items are not moved on disk, and each group reads, copies and removes
+ * only its own.
+ */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -36,7 +39,10 @@ const itemsOf = async function* (all: Readonly<Record<string, string>>): AsyncGe
     yield await Promise.resolve({ key: Buffer.from(key), value: Buffer.from(value) });
 };
 
-/** A group with a table and its index, that splits at `m`. */
+/**
+ * Fills group 7 with items of a table and its index, and splits it at the key hash `m` into groups
+ * 7 and 8.
+ */
 async function split(store: ItemStore, isStored: boolean): Promise<void> {
   const writes = { [fence]: '1', [keyOf('a')]: 'a', [keyOf('m')]: 'm', [keyOf('z', index)]: 'z' };
   store.apply(7, { first: 1, last: 4, writes: writesOf(writes) });
@@ -49,7 +55,7 @@ const upper = { [keyOf('m')]: 'm', [keyOf('q')]: 'q', [keyOf('z', index)]: 'z', 
 
 describe('a group that splits', () => {
   it.each([true, false])(
-    'leaves its upper places to the other one, stored %s',
+    'gives its upper key hashes to the child (committed before the split: %s)',
     async (isStored) => {
       const engine = await memoryEngine();
       const store = await ItemStore.open(engine, options);
@@ -66,7 +72,7 @@ describe('a group that splits', () => {
     },
   );
 
-  it('is there with the other one after a restart, or neither is', async () => {
+  it('is recovered together with its child after a restart', async () => {
     const folder = mkdtempSync(join(root, 'crash-'));
     const disk = await realDisk(folder);
     const open = async (): Promise<ItemStore> =>
@@ -83,12 +89,12 @@ describe('a group that splits', () => {
     await again.close();
   });
 
-  it('can be removed, and come back as a copy, while the other one stays', async () => {
+  it('can be removed and reinstalled from a copy without affecting the child', async () => {
     const store = await ItemStore.open(await memoryEngine(), options);
     await split(store, true);
     await store.remove(7);
     expect([await contentOf(store, 7), await contentOf(store, 8)]).toEqual([{}, upper]);
-    // A copy from before the split has the upper places too, as they were then.
+    // A copy from before the split also contains the upper key hashes, with their old values.
     const older = { ...lower, [keyOf('m')]: 'old' };
     await store.install(7, 3, itemsOf(older));
     expect([await contentOf(store, 7), await contentOf(store, 8)]).toEqual([older, upper]);
@@ -97,7 +103,7 @@ describe('a group that splits', () => {
     await store.close();
   });
 
-  it('gives away what nobody takes, and tells no log of it', async () => {
+  it('discards the upper half if there is no child, and waits for no log of that half', async () => {
     const told = new Set<number>();
     const logged = (slots: ReadonlyMap<number, number>): Promise<void> => {
       for (const group of slots.keys()) told.add(group);
@@ -115,7 +121,7 @@ describe('a group that splits', () => {
     await store.close();
   });
 
-  it('leaves the other one what it has, however often it is removed', async () => {
+  it('leaves the items of the child intact, however often it is removed', async () => {
     const store = await ItemStore.open(await memoryEngine(), options);
     await split(store, true);
     for (let i = 0; i < 2; i += 1) {
@@ -125,7 +131,7 @@ describe('a group that splits', () => {
     await store.close();
   });
 
-  it('agrees in its checksum with a copy that stands by itself', async () => {
+  it('has a child whose checksum equals that of a standalone copy', async () => {
     const store = await ItemStore.open(await memoryEngine(), options);
     await split(store, true);
     const source = store.snapshot(8);
@@ -137,7 +143,7 @@ describe('a group that splits', () => {
     await other.close();
   });
 
-  it('holds what a map of each group holds, whatever is written, split, stored and opened again', async () => {
+  it('matches a map for each group, over any writes, splits, commits and restarts', async () => {
     const place = fc.constantFrom(...'bdfhjlnprtvx');
     const step = fc.oneof(
       fc.record({ put: place, id: fc.constantFrom(table, index), value: fc.option(fc.string()) }),
@@ -186,7 +192,7 @@ describe('a group that splits', () => {
   });
 });
 
-/** It outlives the store that has it. */
+/** An engine that stays open when its store is closed. */
 async function keptEngine(): Promise<Engine> {
   const engine = await memoryEngine();
   return Object.assign(engine, { close: () => Promise.resolve() });

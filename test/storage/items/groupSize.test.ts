@@ -1,4 +1,7 @@
-/** How large a group is, and where half of it ends: as its tables tell, and as its items do. */
+/**
+ * The size of a group and its median key hash, both estimated from LevelDB's tables and counted
+ * from the items.
+ */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -21,12 +24,14 @@ const onDisk = async (): Promise<Engine> => {
   return diskEngine(await realDisk(folder), join(folder, 'items'));
 };
 
-/** So many partitions with one item each, or one that has them all. */
+/**
+ * Creates a store with `count` items, each under its own partition key or all under the same one.
+ */
 async function filled(engine: Engine, count: number, isOne: boolean): Promise<ItemStore> {
   const store = await ItemStore.open(engine, { pendingBytesMax: 1 << 30 });
   const writes = Array.from({ length: count }, (_, i) => {
     const key = partitionPrefix(table, isOne ? 'one' : `${i}`) + (isOne ? `${i}` : '');
-    // What repeats takes no room in tables.
+    // Values must vary, because LevelDB compresses its tables.
     const value = Buffer.from(
       Array.from({ length: 250 }, (_, at) => (i * 7919 + at * at * 31) % 251),
     );
@@ -39,13 +44,13 @@ async function filled(engine: Engine, count: number, isOne: boolean): Promise<It
 }
 
 describe.each([
-  ['as its items tell', memoryEngine, 64 << 20],
-  ['as its tables tell', onDisk, 0],
+  ['counted from its items', memoryEngine, 64 << 20],
+  ['estimated from its tables', onDisk, 0],
 ])('the size of a group, %s', (_, make, readMax) => {
   const sizeOf = (engine: Engine, extent?: Extent): Promise<GroupSize> =>
     groupSize(engine, 7, { extent, enough: 1, readMax });
 
-  it('is known, and half of it is before the middle', async () => {
+  it('is known, and the middle divides it in half', async () => {
     const count = 8_000;
     const engine = await make();
     const store = await filled(engine, count, false);
@@ -65,7 +70,7 @@ describe.each([
     await store.close();
   });
 
-  it('has no middle where one partition key has nearly all', async () => {
+  it('has no middle if one partition key holds nearly all data', async () => {
     const engine = await make();
     const store = await filled(engine, 8_000, true);
     expect((await sizeOf(engine)).middle).toBeUndefined();

@@ -1,4 +1,4 @@
-/** A commit of the item store, in the middle of it. */
+/** The behaviour of the item store while a commit is in progress. */
 import { describe, expect, it } from 'vitest';
 import { memoryEngine } from '../../../src/storage/items/itemEngine.ts';
 import { ItemStore } from '../../../src/storage/items/itemStore.ts';
@@ -9,8 +9,8 @@ const item = (key: string, value: string): ItemWrite => ({
   value: Buffer.from(value),
 });
 
-describe('a commit of much', () => {
-  it('is put together in many turns, while reads see all of it and more is applied', async () => {
+describe('a large commit', () => {
+  it('is built over many turns of the event loop, while reads see all its writes and more slots are applied', async () => {
     const engine = await memoryEngine();
     let turns = 0;
     const seen: (string | undefined)[] = [];

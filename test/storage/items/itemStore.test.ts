@@ -1,4 +1,6 @@
-/** The item store on both engines: what is applied, committed, copied, compared and removed. */
+/**
+ * The item store on both engines: applying, committing, copying, checksumming and removing items.
+ */
 import {
   cpSync,
   mkdirSync,
@@ -66,7 +68,7 @@ const textOf = (value: Uint8Array | undefined): string | undefined =>
 
 for (const [name, make] of Object.entries(engines)) {
   describe(name, () => {
-    it('shows what is applied at once, and each group only its own', async () => {
+    it('makes applied writes visible immediately, and only in their own group', async () => {
       const store = await ItemStore.open(await make(), options);
       store.apply(1, { first: 1, last: 2, writes: [write('a', '1'), write('b', '2')] });
       store.apply(2, { first: 1, last: 1, writes: [write('a', 'other')] });
@@ -80,11 +82,11 @@ for (const [name, make] of Object.entries(engines)) {
       await store.close();
     });
 
-    it('keeps an empty value that was read before it was written, and one with the sum it had once', async () => {
+    it('keeps an empty value that was read before its commit, and reads one with the legacy checksum', async () => {
       const engine = await make();
       const store = await ItemStore.open(engine, options);
       store.apply(1, { first: 1, last: 1, writes: [write('note', ''), write('other', '')] });
-      // Whoever asks for the memory of an empty array takes its address away.
+      // Accessing the `buffer` of an empty array leaves the array without a memory address.
       expect(store.get(1, Buffer.from('note'))?.buffer.byteLength).toBeGreaterThanOrEqual(0);
       await store.commit();
       expect(textOf(store.get(1, Buffer.from('note')))).toBe('');
@@ -93,7 +95,7 @@ for (const [name, make] of Object.entries(engines)) {
       await store.close();
     });
 
-    it('reads text as its bytes while it waits to be written, and afterwards', async () => {
+    it('reads a string value as the same bytes before and after its commit', async () => {
       const store = await ItemStore.open(await make(), options);
       const values = ['', 'plain', 'Ä€😀', '\u{d800} alone'];
       const writes = values.map((value, i) => ({ key: Buffer.of(i), value }));
@@ -109,7 +111,7 @@ for (const [name, make] of Object.entries(engines)) {
       await store.close();
     });
 
-    it('takes slots in order, each once', async () => {
+    it('accepts slots only in order, and each only once', async () => {
       const store = await ItemStore.open(await make(), options);
       store.apply(1, { first: 1, last: 1, writes: [] });
       expect(() => store.apply(1, { first: 1, last: 1, writes: [] })).toThrow(/do not follow/);
@@ -117,7 +119,7 @@ for (const [name, make] of Object.entries(engines)) {
       await store.close();
     });
 
-    it('holds what a map holds, in order of keys, over any writes, commits and ranges', async () => {
+    it('matches a sorted map, over any writes, commits and ranges', async () => {
       const key = fc.uint8Array({ maxLength: 3 });
       const writes = fc.array(fc.tuple(key, fc.option(fc.uint8Array({ maxLength: 8 }))), {
         maxLength: 6,
@@ -170,7 +172,7 @@ for (const [name, make] of Object.entries(engines)) {
       await store.close();
     });
 
-    it('gives two groups that hold the same at one slot the same checksum, and any other another', async () => {
+    it('gives two groups the same checksum exactly if they have the same items at the same slot', async () => {
       const store = await ItemStore.open(await make(), options);
       store.apply(1, { first: 1, last: 2, writes: [write('a', '1'), write('b', '2')] });
       store.apply(2, { first: 1, last: 1, writes: [write('b', '2')] });
@@ -186,7 +188,7 @@ for (const [name, make] of Object.entries(engines)) {
       await store.close();
     });
 
-    it('copies a group to another store while it changes, and removes one whole', async () => {
+    it('copies a group to another store while it changes, and removes a group completely', async () => {
       const source = await ItemStore.open(await make(), options);
       const writes = Array.from({ length: 3_000 }, (_, i) => write(`k${i}`, `v${i}`));
       source.apply(7, { first: 1, last: 9, writes });
@@ -204,7 +206,7 @@ for (const [name, make] of Object.entries(engines)) {
       await Promise.all([source.close(), target.close()]);
     });
 
-    it('removes at its next start a group that was half installed', async () => {
+    it('removes a half-installed group at the next start', async () => {
       const engine = await make();
       const store = await ItemStore.open(engine, options);
       async function* broken(): AsyncGenerator<Item> {
@@ -220,11 +222,11 @@ for (const [name, make] of Object.entries(engines)) {
 }
 
 describe('the item store on a disk', () => {
-  it('is at every moment of a kill where one of its commits left it', async () => {
+  it('recovers to the state of one of its commits after a kill at any moment', async () => {
     const folder = newFolder();
     const store = await ItemStore.open(await onDisk(folder), options);
     const groups = [1, 2, 3];
-    const copies: { copy: string; least: number[] }[] = [];
+    const copies: { copy: string; durableSlots: number[] }[] = [];
     for (let slot = 1; slot <= 30; slot += 1) {
       for (const group of groups) {
         const value = `${slot}-${'x'.repeat(slot * 20)}`;
@@ -237,18 +239,18 @@ describe('the item store on a disk', () => {
       const committed = slot % 3 === 0 ? store.commit() : undefined;
       if (slot % 5 === 0) {
         const copy = newFolder();
-        const least = groups.map((group) => store.durable(group));
+        const durableSlots = groups.map((group) => store.durable(group));
         cpSync(folder, copy, { recursive: true });
-        copies.push({ copy, least });
+        copies.push({ copy, durableSlots });
       }
       if (slot % 2 === 0) await committed;
     }
     await store.close();
-    for (const { copy, least } of copies) {
+    for (const { copy, durableSlots } of copies) {
       const found = await ItemStore.open(await onDisk(copy), options);
       for (const [index, group] of groups.entries()) {
         const slot = found.applied(group);
-        expect(slot).toBeGreaterThanOrEqual(least[index] ?? 0);
+        expect(slot).toBeGreaterThanOrEqual(durableSlots[index] ?? 0);
         const value = slot === 0 ? undefined : `${slot}-${'x'.repeat(slot * 20)}`;
         expect(textOf(found.get(group, Buffer.from('a')))).toBe(value);
         expect((await found.checksum(group)).items).toBe(slot === 0 ? 0 : slot + 1);
@@ -257,7 +259,7 @@ describe('the item store on a disk', () => {
     }
   });
 
-  it('never serves a value that was damaged, and its checksum tells any damage', async () => {
+  it('never serves a corrupted value, and its checksum reveals the corruption', async () => {
     const folder = newFolder();
     const store = await ItemStore.open(await onDisk(folder), options);
     const keys = Array.from({ length: 300 }, (_, i) => `key-${i}`);
@@ -269,7 +271,7 @@ describe('the item store on a disk', () => {
     await store.commit();
     const { sum } = await store.checksum(1);
     await store.close();
-    // A second start moves what the log holds to tables.
+    // Reopening moves the contents of LevelDB's journal into tables.
     await (await ItemStore.open(await onDisk(folder), options)).close();
     const files = readdirSync(join(folder, 'items')).filter((file) => file.endsWith('.ldb'));
     expect(files.length).toBeGreaterThan(0);
@@ -285,38 +287,38 @@ describe('the item store on a disk', () => {
         writeFileSync(join(copy, 'items', file), flipped);
         flips += 1;
         const outcome = await scrubbed(copy, keys);
-        expect(outcome.wrong).toBe(0);
+        expect(outcome.wrongReads).toBe(0);
         if (outcome.sum !== sum) detected += 1;
         rmSync(copy, { recursive: true });
       }
     }
-    // A flip of what nothing reads, like an unused filter block, changes no content.
+    // A flip in bytes that are never read, such as an unused filter block, changes no content.
     expect(detected / flips).toBeGreaterThan(0.8);
   });
 
-  async function scrubbed(folder: string, keys: string[]): Promise<{ wrong: number; sum: string }> {
-    let wrong = 0;
+  async function scrubbed(folder: string, keys: string[]): Promise<{ wrongReads: number; sum: string }> {
+    let wrongReads = 0;
     try {
       const store = await ItemStore.open(await onDisk(folder), options);
       try {
         for (const key of keys) {
           try {
             const found = textOf(store.get(1, Buffer.from(key)));
-            if (found !== undefined && found !== `value of ${key}`.repeat(9)) wrong += 1;
+            if (found !== undefined && found !== `value of ${key}`.repeat(9)) wrongReads += 1;
           } catch {
             continue;
           }
         }
-        return { wrong, sum: (await store.checksum(1)).sum };
+        return { wrongReads, sum: (await store.checksum(1)).sum };
       } finally {
         await store.close();
       }
     } catch (error) {
-      return { wrong, sum: String(error) };
+      return { wrongReads, sum: String(error) };
     }
   }
 
-  it('refuses a folder that is in use, and one of a newer format, untouched', async () => {
+  it('refuses a directory that is in use or has a newer format, without modifying it', async () => {
     const folder = newFolder();
     const store = await ItemStore.open(await onDisk(folder), options);
     await expect(onDisk(folder)).rejects.toThrow(/is in use/);
@@ -329,7 +331,7 @@ describe('the item store on a disk', () => {
     expect(readdirSync(join(folder, 'items'))).toEqual(before);
   });
 
-  it('stops where a commit fails: what was durable stays so, and nothing more is taken', async () => {
+  it('stops after a failed commit: durable slots stay durable, and no more are accepted', async () => {
     const engine = await memoryEngine();
     const store = await ItemStore.open(engine, options);
     store.apply(1, { first: 1, last: 1, writes: [write('a', '1')] });
@@ -341,7 +343,7 @@ describe('the item store on a disk', () => {
     expect(() => store.apply(1, { first: 3, last: 3, writes: [] })).toThrow(/failed permanently/);
   });
 
-  it('says so where the disk is full, and goes on being read', async () => {
+  it('reports a full disk, and stays readable', async () => {
     const engine = await memoryEngine();
     const store = await ItemStore.open(engine, options);
     const full = new Error('IO error: 000003.log: No space left on device');
@@ -353,7 +355,7 @@ describe('the item store on a disk', () => {
     expect(() => store.apply(1, { first: 2, last: 2, writes: [] })).toThrow(StoreFull);
   });
 
-  it('lets its folder go where it does not begin', async () => {
+  it('releases its directory if it fails to open', async () => {
     const folder = newFolder();
     const engine = await onDisk(folder);
     await engine.put(groupKey(1), Buffer.from('no facts'));
@@ -361,7 +363,7 @@ describe('the item store on a disk', () => {
     await (await onDisk(folder)).close();
   });
 
-  it('says what to do where it does not open', async () => {
+  it('says what to do if it cannot be opened', async () => {
     const damaged = newFolder();
     await (await ItemStore.open(await onDisk(damaged), options)).close();
     for (const name of readdirSync(join(damaged, 'items'))) {
@@ -374,7 +376,7 @@ describe('the item store on a disk', () => {
     await expect(onDisk(occupied)).rejects.toThrow(/cannot open/);
   });
 
-  it('keeps its format readable for a disk that is only simulated', async () => {
+  it('writes its format file to the given disk, even a simulated one', async () => {
     const disk = new SimulatedDisk();
     const folder = newFolder();
     mkdirSync(folder);

@@ -1,4 +1,6 @@
-/** Items and the log of one node: neither tells after a crash what the other has not. */
+/**
+ * The item store and the log of one node. After a crash, the items must not be ahead of the log.
+ */
 import { describe, expect, it } from 'vitest';
 import { memoryEngine } from '../../../src/storage/items/itemEngine.ts';
 import { ItemStore } from '../../../src/storage/items/itemStore.ts';
@@ -13,7 +15,7 @@ const write = (key: string, value: string): ItemWrite => ({
   value: Buffer.from(value),
 });
 
-/** Whether items are written whose slots the log does not hold durably. */
+/** Returns whether items become durable before the log has synced their slot. */
 async function overtakesLog(waits: boolean): Promise<boolean> {
   const disk = new SimulatedDisk();
   const log = await LogFile.open(disk, { segmentBytesMax: 1 << 20, pendingMax: 9 });
@@ -25,7 +27,8 @@ async function overtakesLog(waits: boolean): Promise<boolean> {
   appended = log.append({ group: 1, kind: 1, slot: 1, body, sum: checksum(body) });
   store.apply(1, { first: 1, last: 1, writes: [write('a', '1')] });
   let overtaken = false;
-  // The write of the items ends no later than here, and that of the log not before its fsync.
+  // The write of the items has finished by now unless it waits, whereas the log is not durable
+  // until this fsync completes.
   disk.hook = (operation) => {
     if (operation.startsWith('sync')) overtaken ||= store.durable(1) > 0;
   };
@@ -35,14 +38,14 @@ async function overtakesLog(waits: boolean): Promise<boolean> {
   return overtaken;
 }
 
-describe('items and the log', () => {
-  // After a loss of power a replica would know slots to be chosen that its log has not, or has
-  // otherwise.
-  it('never part: no item is durable before the log holds its slot', async () => {
+describe('the item store and the log', () => {
+  // Otherwise, after a power failure, a replica would treat slots as chosen that its log lacks or
+  // holds with other commands.
+  it('make no item durable before its slot is durable in the log', async () => {
     expect([await overtakesLog(true), await overtakesLog(false)]).toEqual([false, true]);
   });
 
-  it('stay as they are in memory where the log takes nothing more', async () => {
+  it('keep uncommitted items readable in memory when the log accepts no more writes', async () => {
     const failing = { logged: () => Promise.reject(new Error('the log is full')) };
     const store = await ItemStore.open(await memoryEngine(), { ...options, ...failing });
     store.apply(1, { first: 1, last: 1, writes: [write('a', '1'), write('b', '1')] });

@@ -1,4 +1,4 @@
-/** Deleted items give their disk space back, on the real engine. */
+/** Reclaiming the disk space of deleted items, on the real engine. */
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -28,7 +28,7 @@ async function write(group: number, written: readonly string[], bytes?: number):
   await store.commit();
 }
 
-/** In multiples of what one group was given. */
+/** The disk space in use, as a multiple of the bytes written to one group. */
 function usedShare(): number {
   const folder = join(root, 'items');
   const sizes = readdirSync(folder).map((name) => statSync(join(folder, name)).size);
@@ -64,7 +64,7 @@ it('frees a group that was removed before the last start', async () => {
   expect(usedShare()).toBeCloseTo(0, 1);
 });
 
-it('frees single items once many are deleted, or the disk is low', async () => {
+it('frees individual items once many are deleted or disk space is low', async () => {
   await write(1, keys.slice(0, 5));
   expect(await store.reclaimer.pass(false)).toBe(false);
   await store.reclaimer.pass(true);

@@ -1,4 +1,7 @@
-/** Item stores that are damaged as a whole are set aside, and no others are. */
+/**
+ * An item store is set aside (renamed, and replaced by an empty one) if it is damaged as a whole,
+ * and only then.
+ */
 import { mkdir, mkdtemp, open, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -28,7 +31,7 @@ beforeEach(async () => {
   });
   items.apply(1, { first: 1, last: 1, writes });
   await items.close();
-  // What is in the journal becomes a table.
+  // Reopening turns the journal into a table.
   await (await diskEngine(disk, folder)).close();
 });
 afterEach(() => rm(root, { recursive: true }));
@@ -46,7 +49,7 @@ const kept = async (): Promise<string[]> =>
   (await readdir(root)).filter((name) => name.startsWith('items'));
 
 describe('an item store', () => {
-  it('is opened as it is where nothing is wrong, however often its node ended suddenly', async () => {
+  it('is opened unchanged if it is intact, however often its node has crashed', async () => {
     for (let start = 0; start < 5; start += 1) await countStart(disk, clock);
     const engine = await openItems(disk, folder, clock);
     const items = await ItemStore.open(engine, { pendingBytesMax: 1 });
@@ -59,10 +62,11 @@ describe('an item store', () => {
     expect(await isUnusable(folder)).toBe(false);
   });
 
-  it('that ends whoever opens it is found out after a few starts, and kept aside', async () => {
+  it('that crashes the process that opens it is detected after a few starts, and set aside', async () => {
     await spoil();
     expect(await isUnusable(folder)).toBe(true);
-    // Exempt from the check of the tables, as damage is that a compaction gave new checksums.
+    // Exempt the tables from the checksum check, to simulate damage that a compaction has given
+    // valid checksums.
     await writeFile(join(folder, 'damaged-tables'), (await readdir(folder)).join('\n'));
     const suspects: boolean[] = [];
     for (let start = 0; start < 3; start += 1)
@@ -76,7 +80,7 @@ describe('an item store', () => {
     expect(await kept()).toEqual(['items', 'items-format']);
   });
 
-  it('is kept beside one that was set aside before, and only partly removed', async () => {
+  it('is set aside under a new name if an earlier one was only partly removed', async () => {
     await mkdir(join(root, 'items.aside-2'));
     await writeFile(join(root, 'items.aside-2', 'left'), '');
     await markDamaged(disk);
@@ -85,10 +89,10 @@ describe('an item store', () => {
   });
 
   it.each([
-    ['it was marked', () => markDamaged(disk)],
+    ['it was marked as damaged', () => markDamaged(disk)],
     ['it does not open', () => writeFile(join(folder, 'CURRENT'), 'nothing\n')],
     ['its format is damaged', () => writeFile(join(root, 'items-format'), 'nothing at all...')],
-  ])('is set aside where %s', async (_, damage) => {
+  ])('is set aside if %s', async (_, damage) => {
     await damage();
     await (await openItems(disk, folder, clock)).close();
     expect(await kept()).toEqual(['items', 'items-format', 'items.aside-1']);
@@ -160,7 +164,7 @@ describe('an item store with a file that cannot be read', () => {
     expect(await kept()).toEqual(['items', 'items-format', 'items.aside-1']);
   });
 
-  it('does not start the timer of a start while its tables are being checked', async () => {
+  it('does not start the crash-loop timer while its tables are being checked', async () => {
     await failReads('ENOMEM', 1);
     const after = vi.fn(clock.after);
     await expect(openItems(disk, folder, { ...clock, after })).rejects.toThrow('ENOMEM');
@@ -168,7 +172,7 @@ describe('an item store with a file that cannot be read', () => {
   });
 });
 
-it('a start that lasts counts no more', async () => {
+it('a start that survives long enough does not count as a crash', async () => {
   const memory = memoryDisk();
   let pass = (): void => undefined;
   const after = (_: number, run: () => void) => {
