@@ -147,7 +147,7 @@ export class UnchangedAnalysis {
 /** Whether every variable of the root module stands for itself. */
 const isIdentity = (c: Compiler, substitution: Given | undefined): boolean =>
   substitution === undefined ||
-  ([...given.terms].every(
+  ([...substitution.terms].every(
     ([id, by]) => !c.declared.variables.has(id) || (by.kind === 'variable' && by.id === id),
   ) &&
     isIdentity(c, substitution.scope.substitution));

@@ -82,8 +82,8 @@ export class StepValues {
         return { type, bal, slot: n.slot(message.slot), cmd: n.command(message.command) };
       case 'accepted': {
         // A replica that answers a repeated join or accept may have dropped all of its log by then.
-        const isAnswer = this.taken.action === 'Join' || this.taken.action === 'Accept';
-        const length = isAnswer ? n.slot(message.length) : n.held(message.length);
+        const isAnswer = this.step.action === 'Join' || this.step.action === 'Accept';
+        const length = isAnswer ? n.slot(message.length) : n.ackedLength(message.length);
         return { type, bal, from: n.member(message.from), length };
       }
       case 'commit':
