@@ -1,4 +1,6 @@
-/** How often nodes are asked that give no answer to rest on, on a wire and a clock of the test's own. */
+/**
+ * Tests of when a client retries and what it finally reports, on a fake network with fake timers.
+ */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { connect, OutcomeUnknown, Unavailable } from '../../../src/services/requests/client.ts';
 import type { Client } from '../../../src/services/requests/client.ts';
@@ -21,10 +23,13 @@ afterEach(() => void vi.useRealTimers());
 
 type Answering = (port: number, request: Request) => Omit<Response, 'id'> & { afterMs?: number };
 
-/** An answer takes a millisecond by default. */
+/**
+ * A fake network on which `answerOf` produces each response. The default latency is one
+ * millisecond.
+ */
 function wireTo(answerOf: Answering): Wire {
   return {
-    listen: () => Promise.reject(new Error('nobody listens here')),
+    listen: () => Promise.reject(new Error('this fake network cannot listen')),
     connect: ({ port }, { frame }) => {
       const answer = (content: Uint8Array): void => {
         const request = readRequest(new ByteReader(content));
@@ -65,10 +70,10 @@ function clientOf(count: number, answerOf: Answering): Client {
 }
 
 it.each([
-  { named: ['', 'n0', 'n0'], what: 'names who leads no more' },
-  { named: ['n1', 'n0', 'n0'], what: 'names another one' },
+  { named: ['', 'n0', 'n0'], what: 'names a former leader' },
+  { named: ['n1', 'n0', 'n0'], what: 'names another node as the leader' },
   { named: ['', '', ''], what: 'knows of no leader' },
-])('nodes are given time where each $what', async ({ named }) => {
+])('backs off between attempts if each node $what', async ({ named }) => {
   let asked = 0;
   const client = clientOf(3, (port) => {
     asked += 1;
@@ -83,9 +88,9 @@ it.each([
 });
 
 it.each([
-  { draws: [0x60, 0x60, 0x60], what: 'that one again' },
-  { draws: [0x60, 0, 0], what: 'the first one' },
-])('an eventual read waits for nothing, drawn the second node and $what', async ({ draws }) => {
+  { draws: [0x60, 0x60, 0x60], what: 'the same node again' },
+  { draws: [0x60, 0, 0], what: 'the first node' },
+])('an eventual read does not back off if it randomly picks the second node and then $what', async ({ draws }) => {
   const client = clientOf(3, (port) => {
     return port === 0
       ? { status: 'ok', value: 'v', leader: '' }
@@ -96,11 +101,11 @@ it.each([
   const read = client.eventualGet('k');
   await vi.advanceTimersByTimeAsync(10);
   restore();
-  expect(await Promise.race([read, Promise.resolve('it still waits')])).toBe('v');
+  expect(await Promise.race([read, Promise.resolve('still waiting')])).toBe('v');
   client.close();
 });
 
-it('a write is given up at once that a leader cannot tell of any more', async () => {
+it('a write fails at once with an unknown outcome if the leader has evicted its token', async () => {
   let writes = 0;
   const client = clientOf(1, (_, { group }) => {
     if (group === timeGroup) return { status: 'noGroup', value: '0', leader: '' };
@@ -110,7 +115,7 @@ it('a write is given up at once that a leader cannot tell of any more', async ()
   });
   const failed = client.put('k', 'v').catch((error: unknown) => error);
   await vi.advanceTimersByTimeAsync(timeoutMs / 2);
-  const error = await Promise.race([failed, Promise.resolve('it still asks')]);
+  const error = await Promise.race([failed, Promise.resolve('still retrying')]);
   expect(error).toBeInstanceOf(OutcomeUnknown);
   expect(String(error)).toContain('has forgotten it');
   client.close();
@@ -144,8 +149,9 @@ describe('a write that is retried', () => {
   const group = placedAfter + 1;
 
   /**
-   * The status or error name with which a write ends, if its attempts get these responses. The last
-   * one repeats. The range `{child}` redirects to another group, and any other range to none.
+   * Returns the status or error name with which a write ends if its attempts get these responses.
+   * The last response repeats. The range `{child}` redirects to another group, and any other range
+   * to no group.
    */
   async function outcomeAfter(...responses: readonly Scripted[]): Promise<string> {
     let attempts = 0;
@@ -184,7 +190,7 @@ describe('a write that is retried', () => {
     ['a group without a leader', { status: 'notLeader' }, 'Unavailable'],
   ];
 
-  it.each(rejections)('reports %s if no attempt was taken', async (_, last, definite) => {
+  it.each(rejections)('reports %s if no attempt was accepted', async (_, last, definite) => {
     expect(await outcomeAfter({ status: 'notLeader' }, redirect, last)).toBe(definite);
   });
 

@@ -1,11 +1,11 @@
-/** What an error tells of each node that an operation was tried at. */
+/** Tests of how an error describes the attempts that were made at each node. */
 import { expect, it } from 'vitest';
 import { Attempts } from '../../../src/services/requests/attempts.ts';
 import { NodeLink } from '../../../src/services/requests/nodeLink.ts';
 import { realClock } from '../../../src/world/clock.ts';
 import { realWire } from '../../../src/world/wire.ts';
 
-it('names the number of groups where a node has another one, and no region without a name', () => {
+it("reports a node's different group count, and does not report it as another region", () => {
   const address = { host: '127.0.0.1', port: 1 };
   const of = { address, region: 'shop', wire: realWire, clock: realClock };
   const link = new NodeLink({ ...of, id: 'n1' });

@@ -1,4 +1,6 @@
-/** Thousands of writes at once: all are acknowledged, or told that they were not taken. */
+/**
+ * Tests of thousands of concurrent writes. Each is either acknowledged or reported as not applied.
+ */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { callsMax } from '../../../src/services/node/serving/requests.ts';
 import { Unavailable } from '../../../src/services/requests/client.ts';
@@ -13,7 +15,7 @@ beforeEach(async () => {
 });
 afterEach(() => region.close());
 
-/** What came of them, while time passes. */
+/** Advances time until all writes have settled, and counts their outcomes by error name or `ok`. */
 async function outcomes(writes: readonly Promise<unknown>[]): Promise<ReadonlyMap<string, number>> {
   const count = new Map<string, number>();
   const note = (name: string): void => void count.set(name, (count.get(name) ?? 0) + 1);
@@ -31,7 +33,7 @@ async function outcomes(writes: readonly Promise<unknown>[]): Promise<ReadonlyMa
 }
 
 describe('a burst of writes', () => {
-  it('of one client waits for its turn, and all of it is written', async () => {
+  it('from one client is queued, and every write is applied', async () => {
     const client = region.client('one', 60_000);
     const keys = Array.from({ length: 1_500 }, (_, i) => `k${i}`);
     expect(await outcomes(keys.map((key) => client.put(key, key)))).toEqual(
@@ -40,7 +42,7 @@ describe('a burst of writes', () => {
     client.close();
   });
 
-  it('of many clients is taken up to a bound, and the rest a little later', async () => {
+  it("from many clients is admitted up to the leader's limit, and the rest succeeds later", async () => {
     const clients = Array.from({ length: 6 }, (_, i) => region.client(`c${i}`, 60_000));
     const writes = clients.flatMap((client, i) =>
       Array.from({ length: 300 }, (_, j) => client.put(`${i} ${j}`, 'v')),
@@ -57,7 +59,7 @@ describe('a burst of writes', () => {
     for (const client of clients) client.close();
   });
 
-  it('for a group that nobody leads holds up no other group', async () => {
+  it('to a group without a leader does not delay other groups', async () => {
     await region.close();
     region = await SteppedRegion.start(3, leaseMs);
     await region.pass(5_000);
@@ -79,7 +81,7 @@ describe('a burst of writes', () => {
     client.close();
   });
 
-  it('that nobody takes in time is told to have had no effect', async () => {
+  it('that is still queued at its timeout is reported to have had no effect', async () => {
     const client = region.client('late', 1_500);
     for (const node of ['n1', 'n2', 'n3']) region.cut(node);
     const writes = Array.from({ length: 600 }, (_, i) => client.put(`k${i}`, 'v'));

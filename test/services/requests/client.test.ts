@@ -1,4 +1,7 @@
-/** What a client says where nobody serves it: what it found at each address, and what to do. */
+/**
+ * Tests of the client against real nodes, mostly of its errors. They must say what the client found
+ * at each address and how to fix the problem.
+ */
 import { createServer } from 'node:net';
 import type { Server } from 'node:net';
 import { createServer as createHttpServer } from 'node:http';
@@ -27,7 +30,7 @@ const longMs = 60_000;
 let processes: readonly NodeProcess[];
 let nodes: readonly NodeAddress[];
 let foreign: NodeAddress;
-/** Nothing listens there. */
+/** A port on which nothing listens. */
 let deadPort: number;
 
 beforeAll(async () => {
@@ -57,7 +60,7 @@ afterAll(() => Promise.all(processes.map((each) => each.close())));
 
 const at = (port: number, id = 'n1'): NodeAddress => ({ id, address: { host, port } });
 
-/** A server that is no node; gives its port. */
+/** Starts a server that is not a triad node, and returns its port. */
 async function listening(server: Server): Promise<number> {
   server.listen(0, host);
   await once(server, 'listening');
@@ -73,7 +76,7 @@ async function failure(work: Promise<unknown>): Promise<Error> {
 }
 
 describe('a client', () => {
-  it('asks the nodes that it was not told of, before it takes a group for gone', async () => {
+  it('queries the nodes that it was not configured with before it reports a group as gone', async () => {
     const client = connect([nodes[0]!], 1, { region: 'shop', timeoutMs: longMs });
     const asked = client.ask(placedAfter + 1, 'k', { kind: 'item', isEventual: false });
     await expect(asked).rejects.toThrow(GroupGone);
@@ -81,7 +84,7 @@ describe('a client', () => {
     client.close();
   });
 
-  it('that counts other groups than there are is told, and neither reads nor writes', async () => {
+  it('configured with the wrong group count gets an error, and neither reads nor writes', async () => {
     const right = connect(nodes, 1, { region: 'shop' });
     const wrong = connect(nodes, 7, { region: 'shop', timeoutMs: longMs });
     const keys = Array.from({ length: 40 }, (_, i) => `counted ${i}`);
@@ -101,10 +104,10 @@ describe('a client', () => {
     wrong.close();
   });
 
-  it('serves its region, and says at once that its nodes are of another one', async () => {
+  it('works in its own region, and fails at once if the nodes belong to another region', async () => {
     const right = connect(nodes, 1, { region: 'shop' });
     await right.put('k', 'v');
-    // That nothing listens at the others must not hide what the nodes said.
+    // Refused connections at other addresses must not hide the nodes' responses.
     const some = [at(deadPort, 'n0'), ...nodes, at(deadPort, 'n2')];
     for (const [given, region] of [
       [nodes, undefined],
@@ -116,7 +119,7 @@ describe('a client', () => {
         timeoutMs: longMs,
       });
       const works = [wrong.put('k', 'w'), wrong.get('k'), wrong.eventualGet('k')];
-      // Whichever of them fails first.
+      // The error is the same whichever operation fails first.
       for (const error of await Promise.all(works.map(failure))) {
         expect(error).toBeInstanceOf(WrongRegion);
         expect(error.message).toContain("belong to region 'shop'");
@@ -129,14 +132,14 @@ describe('a client', () => {
     right.close();
   });
 
-  it('goes on where one address has become that of another region', async () => {
+  it('keeps working if one of its addresses now belongs to another region', async () => {
     const client = connect([foreign, ...nodes], 1, { region: 'shop' });
     await client.put('k', 'v');
     expect(await client.get('k')).toBe('v');
     client.close();
   });
 
-  it('gives bytes back as they were, and never as a text', async () => {
+  it('returns binary values unchanged, and never as text', async () => {
     const client = connect(nodes, 1, { region: 'shop', timeoutMs: longMs });
     const all = Uint8Array.from({ length: 1_000 }, (_, i) => i % 256);
     for (const bytes of [all, all.subarray(3, 700), new Uint8Array()]) {
@@ -159,7 +162,7 @@ describe('a client', () => {
     client.close();
   });
 
-  it('gives an operation the time that it is given, and ends it as it is told', async () => {
+  it('honours the timeout and the abort signal of an operation', async () => {
     const client = connect([at(deadPort)], 1, { timeoutMs: longMs });
     const began = performance.now();
     expect(await failure(client.get('k', { timeoutMs: 200 }))).toMatchObject({
@@ -175,7 +178,7 @@ describe('a client', () => {
     client.close();
   });
 
-  it('leaves a leader that is gone for the one that follows it', async () => {
+  it('fails over to the new leader when the old one stops', async () => {
     const client = connect(nodes, 1, { region: 'shop', timeoutMs: longMs });
     await client.put('k', 'v');
     const leader = processes.find(({ node }) => node.replicas.get(1)?.serving === true);
@@ -187,7 +190,7 @@ describe('a client', () => {
     client.close();
   });
 
-  it('names every address at which nothing listens, within its time', async () => {
+  it('lists every address that refuses connections, within its timeout', async () => {
     const client = connect([at(deadPort), at(deadPort, 'n2')], 1, { timeoutMs: 1_000 });
     const error = await failure(client.put('k', 'v'));
     expect(error).toBeInstanceOf(Unavailable);
@@ -199,8 +202,8 @@ describe('a client', () => {
     client.close();
   });
 
-  // The system itself waits two minutes for a dial whose packets are dropped.
-  it('says what listens there that is no node, and keeps its time where that is silent', async () => {
+  // The operating system alone would wait two minutes for a connection whose packets are dropped.
+  it('reports a server that is not a node, and times out if that server is silent', async () => {
     const silent = createServer();
     const http = createHttpServer();
     const ports = [await listening(silent), await listening(http)];
@@ -209,7 +212,7 @@ describe('a client', () => {
       const beganMs = realClock.nowMs();
       const errors = [await failure(client.get('k')), await failure(client.put('k', 'v'))];
       expect(realClock.nowMs() - beganMs).toBeLessThan(longMs);
-      // What it takes for a write nobody knows: the client cannot tell what listens there.
+      // The outcome of the write is unknown, because the client cannot tell what received it.
       expect(errors.map(({ name }) => name)).toEqual([Unavailable.name, OutcomeUnknown.name]);
       for (const { message } of errors) expect(message).toContain(`n1 at ${host}:${port}: `);
       for (const { message } of errors) expect(message).toContain('not `http`');
@@ -220,13 +223,13 @@ describe('a client', () => {
     http.closeAllConnections();
   });
 
-  it('is refused where it is given no nodes, or no number of groups', () => {
+  it('throws if it is given no storage nodes or an invalid group count', () => {
     expect(() => connect([], 1)).toThrow('no storage node');
     expect(() => connect([{ ...at(1), role: 'log' }], 1)).toThrow('no storage node');
     for (const groups of [0, NaN, 1.5]) expect(() => connect(nodes, groups)).toThrow('groups');
   });
 
-  it('says that it was closed', async () => {
+  it('fails pending operations when it is closed', async () => {
     const client = connect([at(deadPort)], 1, { timeoutMs: longMs });
     const reading = failure(client.get('k'));
     client.close();

@@ -1,4 +1,7 @@
-/** Items of tables in a region: changes that the leader decides, and ranges of what stands in order. */
+/**
+ * Tests of the item client against a region: updates that the leader evaluates, and ordered range
+ * reads.
+ */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -42,13 +45,13 @@ const put = (n: number): string =>
   changeText({ kind: 'put', item: attributesOf({ n: { N: String(n) } }), values: new Map() });
 const numberIn = (stored: string): unknown => attributesJson(readStored(stored))['n'];
 
-it('adds what many add at once, each to what the others left', { timeout: limitMs }, async () => {
+it('applies concurrent increments one after another, without losing any', { timeout: limitMs }, async () => {
   const values = attributesOf({ ':one': { N: '1' } });
   const update = new Expressions(new Map(), values).update('ADD n :one');
   const change = changeText({ kind: 'update', key: new Map(), update, values });
   const key = `${prefix}counter`;
   const all = await Promise.all(Array.from({ length: 50 }, () => items.change(key, change)));
-  // One whose first answer was lost is not told any more what it was added to.
+  // A retry whose first response was lost does not return the previous item.
   const told = all.flatMap(({ seen }) => (seen === undefined ? [] : [seen]));
   const seen = told.map((text) => (text === null ? 0 : Number(readStored(text).get('n')?.value)));
   expect(new Set(seen).size).toBe(seen.length);
@@ -56,7 +59,7 @@ it('adds what many add at once, each to what the others left', { timeout: limitM
   expect(numberIn((await items.get(key, false))!)).toEqual({ N: '50' });
 });
 
-it('refuses what its condition does not allow, and tells why', { timeout: limitMs }, async () => {
+it('rejects a write whose condition is false, and returns the current item', { timeout: limitMs }, async () => {
   const condition = new Expressions(new Map(), new Map()).condition(
     'ConditionExpression',
     'attribute_not_exists(n)',
@@ -71,7 +74,7 @@ it('refuses what its condition does not allow, and tells why', { timeout: limitM
   expect([isDone, numberIn(seen!)]).toEqual([false, { N: '1' }]);
 });
 
-it('tells who looks away of the item only where it stays', { timeout: limitMs }, async () => {
+it('returns the previous item to a blind write only if its condition fails', { timeout: limitMs }, async () => {
   const blind = { isBlind: true };
   const key = `${prefix}blind`;
   const values = attributesOf({ ':one': { N: '1' } });
@@ -92,7 +95,7 @@ it('tells who looks away of the item only where it stays', { timeout: limitMs },
   expect(await items.get(key, false)).toBeNull();
 });
 
-it('reads a range in both directions, a part at a time', { timeout: limitMs }, async () => {
+it('reads a range in both directions, one page at a time', { timeout: limitMs }, async () => {
   const at = (n: number): string => `${prefix}r${String.fromCharCode(0x61 + n)}`;
   for (let n = 0; n < 6; n += 1) await items.change(at(n), put(n));
   await items.change(at(2), changeText({ kind: 'delete', values: new Map() }));
@@ -106,7 +109,7 @@ it('reads a range in both directions, a part at a time', { timeout: limitMs }, a
   expect(await numbers({ itemsMax: 3, isReverse: true })).toEqual(['4', '3', '1', true]);
 });
 
-it('is not met by those who have keys of their own', { timeout: limitMs }, async () => {
+it('keeps table items separate from the keys of the native client', { timeout: limitMs }, async () => {
   await client.put('once', 'mine');
   expect(await client.get('once')).toBe('mine');
 });

@@ -1,14 +1,14 @@
-/** What a link to a node does with questions where connections come and go. */
+/** Tests of how a link to a node handles requests while its connections open and close. */
 import { expect, it } from 'vitest';
 import { NodeLink } from '../../../src/services/requests/nodeLink.ts';
 import { realClock } from '../../../src/world/clock.ts';
 import type { Link, LinkEvents, Wire } from '../../../src/world/wire.ts';
 
-it('asks over the next connection after one that ended before its first question left', async () => {
+it('uses a new connection after one that closed before its first request was sent', async () => {
   const sent: number[] = [];
-  /** The first connection ends as soon as it has taken the greeting. */
+  /** The first connection closes as soon as it has received the handshake. */
   const wire: Wire = {
-    listen: () => Promise.reject(new Error('nobody listens')),
+    listen: () => Promise.reject(new Error('this fake network cannot listen')),
     connect: async (_, events: LinkEvents) => {
       const place = sent.push(0) - 1;
       const link: Link = {
@@ -34,11 +34,11 @@ it('asks over the next connection after one that ended before its first question
   expect(sent).toEqual([1, 2]);
 });
 
-it('dials no more once it is closed, whoever goes on asking', async () => {
+it('does not reconnect after it is closed, even if requests continue', async () => {
   let dials = 0;
   const ends: (() => void)[] = [];
   const wire: Wire = {
-    listen: () => Promise.reject(new Error('nobody listens')),
+    listen: () => Promise.reject(new Error('this fake network cannot listen')),
     connect: async (_, events: LinkEvents) => {
       dials += 1;
       const link: Link = {

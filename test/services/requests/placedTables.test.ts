@@ -3,7 +3,7 @@ import { owns, split } from '../../../src/protocol/split.ts';
 import type { Range } from '../../../src/protocol/split.ts';
 import { PlacedTables } from '../../../src/services/requests/placedTables.ts';
 
-it('finds who has a place by asking on from group to group, however often they have split', () => {
+it('finds the owner of a key hash by following redirects, however often the groups have split', () => {
   const ats = ['V', 'P', 'K', 'C', 'X', 'M'];
   const first: Range = { table: 't', group: 1, from: '', until: null, generation: 1, child: null };
   const ranges = new Map([[1, first]]);

@@ -1,4 +1,4 @@
-/** The time of day by the machines of a region, as their side doors tell it. */
+/** Tests of the region's wall-clock time, which its machines report at their HTTP addresses. */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -8,45 +8,48 @@ import { regionTime } from '../../../src/services/requests/regionTime.ts';
 import type { RegionTimeOptions } from '../../../src/services/requests/regionTime.ts';
 import { realClock } from '../../../src/world/clock.ts';
 
-/** Of a control plane and three nodes; undefined: that one is away. */
+/**
+ * `datesMs` holds the times of a control plane and three nodes. Undefined means that the machine is
+ * unreachable.
+ */
 function regionOf(datesMs: (number | undefined)[], own?: RegionTimeOptions['own']) {
-  const here = { nowMs: 0 };
+  const local = { nowMs: 0 };
   const nodes = [1, 2, 3].map((port) => ({ http: { port } }));
   const regionMs = regionTime({
     region: { control: { port: 0 }, nodes } as unknown as RegionTimeOptions['region'],
     own,
-    clock: { ...realClock, nowMs: () => here.nowMs },
+    clock: { ...realClock, nowMs: () => local.nowMs },
     dateOf: async ({ port }) => datesMs[port] ?? Promise.reject(new Error('away')),
   });
-  return { here, regionMs };
+  return { local, regionMs };
 }
 
 it.each([
-  ['half are ahead', [9e6, 5_000, 9e6, 5_000]],
-  ['one is behind', [0, 5_000, 5_000, 5_000]],
-  ['one alone answers', [undefined, undefined, 5_000, undefined]],
-])('is right where %s, and goes on', async (_, datesMs) => {
-  const { here, regionMs } = regionOf(datesMs);
+  ['half of the clocks are ahead', [9e6, 5_000, 9e6, 5_000]],
+  ['one clock is behind', [0, 5_000, 5_000, 5_000]],
+  ['only one machine responds', [undefined, undefined, 5_000, undefined]],
+])('is correct when %s, and advances with the local clock', async (_, datesMs) => {
+  const { local, regionMs } = regionOf(datesMs);
   expect(await regionMs()).toBe(5_000);
-  here.nowMs += 2_000;
+  local.nowMs += 2_000;
   expect(await regionMs()).toBe(7_000);
 });
 
-it('is not known until somebody answers', async () => {
+it('is unknown until a machine responds', async () => {
   const datesMs: number[] = [];
-  const { here, regionMs } = regionOf(datesMs);
+  const { local, regionMs } = regionOf(datesMs);
   await expect(regionMs()).rejects.toThrow('HTTP addresses');
   datesMs.push(5_000);
-  here.nowMs += 60_000;
+  local.nowMs += 60_000;
   expect(await regionMs()).toBe(5_000);
 });
 
-it('is not told by who asks', async () => {
+it("ignores the caller's own clock", async () => {
   const { regionMs } = regionOf([9e6], { port: 0 } as RegionTimeOptions['own']);
   await expect(regionMs()).rejects.toThrow('HTTP addresses');
 });
 
-it('is told by a process that is not well, too', async () => {
+it('is also reported by an unhealthy process', async () => {
   const date = new Date(Date.UTC(2030, 0, 2));
   const server = createServer((_, response) =>
     response.writeHead(503, { date: date.toUTCString(), connection: 'close' }).end(),

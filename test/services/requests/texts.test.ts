@@ -1,4 +1,7 @@
-/** What a caller may pass to a client, and what a node takes of somebody who is none. */
+/**
+ * Tests of the limits on keys, values and tokens. The client checks its arguments, and a node
+ * checks requests again because they may come from any program.
+ */
 import { describe, expect, it } from 'vitest';
 import { connect } from '../../../src/services/requests/client.ts';
 import type { Client } from '../../../src/services/requests/client.ts';
@@ -8,9 +11,11 @@ import { keyBytesMax, tokenBytesMax, valueBytesMax } from '../../../src/services
 import { ByteReader, ByteWriter, Malformed } from '../../../src/world/bytes.ts';
 import type { Wire } from '../../../src/world/wire.ts';
 
-/** Whoever dials has asked too much already. */
+/**
+ * Connecting fails the test, because an invalid argument must be rejected before anything is sent.
+ */
 const wire: Wire = {
-  listen: () => Promise.reject(new Error('nobody listens')),
+  listen: () => Promise.reject(new Error('this fake network cannot listen')),
   connect: () => {
     throw new Error('something was sent');
   },
@@ -18,7 +23,7 @@ const wire: Wire = {
 const host = '127.0.0.1';
 const client = connect([{ id: 'n1', address: { host, port: 9 } }], 1, { wire });
 
-type Wrong = readonly [what: string, given: unknown, name: string, says: string];
+type Wrong = readonly [label: string, argument: unknown, name: string, message: string];
 const texts = (bytesMax: number): readonly Wrong[] => [
   ['undefined', undefined, 'TypeError', 'but is undefined'],
   ['a number', 7, 'TypeError', 'but is number'],
@@ -40,7 +45,7 @@ const none: Wrong = ['null', null, 'TypeError', 'delete(key) removes a key'];
 
 type Operation = readonly [
   name: string,
-  wrongs: readonly Wrong[],
+  invalidArguments: readonly Wrong[],
   run: (given: string, of: Client) => unknown,
 ];
 const operations: readonly Operation[] = [
@@ -56,9 +61,9 @@ const operations: readonly Operation[] = [
 ];
 
 describe.each(operations)('%s', (_, wrongs, run) => {
-  it.each(wrongs)('refuses %s before anything is sent', async (__, given, name, says) => {
+  it.each(wrongs)('rejects %s before anything is sent', async (__, given, name, says) => {
     const error: unknown = await Promise.resolve(run(given as string, client)).then(
-      () => 'it was taken',
+      () => 'the argument was accepted',
       (thrown: unknown) => thrown,
     );
     expect(error).toMatchObject({ name, message: expect.stringContaining(says) as string });
@@ -80,11 +85,11 @@ describe('a node', () => {
     ['a value that is too long', put('t', 'k', 'v'.repeat(valueBytesMax + 1))],
     ['a token that no record of the log could hold', put('t'.repeat(tokenBytesMax + 1))],
     ['no token', put('')],
-  ])('takes no request with %s', (_, request) => {
+  ])('rejects a request with %s', (_, request) => {
     expect(() => read(request)).toThrow(Malformed);
   });
 
-  it('takes no bytes that are not UTF-8: keys that differ would be one', () => {
+  it('rejects invalid UTF-8, which could make different keys equal', () => {
     const bytes = (last: number): Buffer => {
       const to = new ByteWriter();
       writeRequest(to, put('t', 'key?'));

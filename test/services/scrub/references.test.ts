@@ -1,4 +1,4 @@
-/** What becomes of a rebuilt copy once it is compared. */
+/** Tests of what happens to a copy rebuilt from the archive after a scrub has compared it. */
 import { expect, it } from 'vitest';
 import { entryOf } from '../../../src/services/node/archiving/archivedCommand.ts';
 import { References } from '../../../src/services/scrub/references.ts';
@@ -8,7 +8,7 @@ import { diskStore } from '../../../src/storage/archive/objectStore.ts';
 import { memoryEngine } from '../../../src/storage/items/itemEngine.ts';
 import { memoryDisk } from '../../../src/world/memoryDisk.ts';
 
-it('tells of a snapshot that the archive does not take, and keeps the verdict', async () => {
+it('reports a snapshot that cannot be written to the archive, and keeps the verdict', async () => {
   const store = diskStore(memoryDisk());
   const write = (slot: number) =>
     entryOf(slot, { kind: 'write', call: `${slot}`, key: 'k', value: 'v' });

@@ -1,4 +1,4 @@
-/** What a scrub makes of copies that it could not read. */
+/** Tests of how a scrub treats replicas that it could not read. */
 import { expect, it } from 'vitest';
 import type { Reading } from '../../../src/services/replica/copyMark.ts';
 import type { NodeLink } from '../../../src/services/requests/nodeLink.ts';
@@ -9,7 +9,7 @@ import { realClock } from '../../../src/world/clock.ts';
 const ids = ['n1', 'n2', 'n3'];
 const members = ids.map((id) => `${id}-1`);
 
-/** A node that answers for its copy. */
+/** A fake link to a node that returns `reading` as the checksum of its replica. */
 function linkOf(id: string, reading: Reading): NodeLink {
   const where = { replica: `${id}-1`, serving: id === 'n1', epoch: 1, commit: 5 };
   const ask = ({ op }: Omit<Request, 'id'>) => {
@@ -19,7 +19,7 @@ function linkOf(id: string, reading: Reading): NodeLink {
   return { id, ask } as unknown as NodeLink;
 }
 
-it('accuses nobody where a node could not read its copy', async () => {
+it('reports no replica as different if a node could not read its copy', async () => {
   const read = { kind: 'read', slot: 5, sum: 'a', items: 1, bytes: 1 } as const;
   const why = 'too many open files';
   const scrubbed = await new GroupScrubber({

@@ -1,4 +1,4 @@
-/** What a scrub says to a person, and to the shell. */
+/** Tests of a scrub's printed report and its exit code. */
 import { describe, expect, it } from 'vitest';
 import type { GroupScrub } from '../../../src/services/scrub/scrubGroup.ts';
 import { scrubExitCode, scrubText } from '../../../src/services/scrub/scrubText.ts';
@@ -33,8 +33,8 @@ const wrong: GroupScrub = {
   archive: [{ kind: 'missing', first: 3, last: 5 }],
 };
 
-describe('the text of a scrub', () => {
-  it('shows first what somebody must look at, with its cause', () => {
+describe('the report of a scrub', () => {
+  it('lists the groups that need attention first, with the cause', () => {
     const groups = [equal, away, wrong];
     expect(scrubText({ region: 'local', groups })).toMatchInlineSnapshot(`
       "region local
@@ -55,13 +55,13 @@ describe('the text of a scrub', () => {
     `);
   });
 
-  it('gives the shell 1 for what differs, 3 for what was not compared, else 0', () => {
+  it('exits with 1 if a group differs, 3 if one was not fully compared, and 0 otherwise', () => {
     const code = (...groups: GroupScrub[]) => scrubExitCode({ region: 'local', groups });
     expect([code(equal), code(equal, away), code(away, wrong)]).toEqual([0, 3, 1]);
   });
 });
 
-it('tells of more lost segments than a call takes arguments', () => {
+it('lists more lost segments than a function call can take as arguments', () => {
   const archive = Array.from({ length: 200_000 }, () => wrong.archive[0]!);
   const text = scrubText({ region: 'local', groups: [{ ...wrong, archive }] });
   expect(text).toContain('0 groups equal, 1 differ');

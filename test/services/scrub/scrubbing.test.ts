@@ -1,4 +1,7 @@
-/** Scrubs without end: every group has its turn in time, and what was found stays told. */
+/**
+ * Tests of the scrub scheduler. Every group is scrubbed within the period, and findings stay in the
+ * status until they are resolved.
+ */
 import { expect, it } from 'vitest';
 import { dayMs, Scrubbing } from '../../../src/services/scrub/scrubbing.ts';
 import type { CopyResult, GroupScrub } from '../../../src/services/scrub/scrubGroup.ts';
@@ -12,7 +15,7 @@ const result = (group: number, verdict: GroupScrub['verdict'], state: CopyResult
   return { group, verdict, copies: [copy(state)], rebuilt: {}, archive: [] };
 };
 
-/** Scrubs on a clock that the test moves a minute at a time. */
+/** Creates a scheduler on a clock that the test advances one minute at a time. */
 function scrubbed(answer: (group: number) => GroupScrub, archives = true, beganMs = 0) {
   let [nowMs, run] = [0, (): void => undefined];
   const clock: Clock = {
@@ -24,102 +27,102 @@ function scrubbed(answer: (group: number) => GroupScrub, archives = true, beganM
     after: () => ({ cancel: () => undefined }),
     soon: (each) => queueMicrotask(each),
   };
-  const there = [...groups];
-  const at = new Map<number, number[]>(groups.map((group) => [group, [0]]));
+  const currentGroups = [...groups];
+  const scrubTimes = new Map<number, number[]>(groups.map((group) => [group, [0]]));
   const found: [number, readonly string[]][] = [];
   const failed: number[] = [];
   const scrubbing = new Scrubbing({
-    groups: () => there,
+    groups: () => currentGroups,
     everyMs: dayMs,
     clock,
     wallMs: () => beganMs + nowMs,
     archives,
     scrubGroup: (group) => {
-      at.set(group, [...(at.get(group) ?? []), nowMs]);
+      scrubTimes.set(group, [...(scrubTimes.get(group) ?? []), nowMs]);
       return Promise.resolve().then(() => answer(group));
     },
     found: (...news) => void found.push(news),
     failed: (group) => void failed.push(group),
   });
-  const pass = async (ms: number): Promise<void> => {
+  const advance = async (ms: number): Promise<void> => {
     for (const endMs = nowMs + ms; nowMs < endMs;) {
       nowMs += minuteMs;
       run();
       for (let turn = 0; turn < 8; turn += 1) await Promise.resolve();
     }
   };
-  return { scrubbing, there, at, found, failed, pass };
+  return { scrubbing, currentGroups, scrubTimes, found, failed, advance };
 }
 
-it('compares each group within a day, spread over it', async () => {
-  const { scrubbing, at, pass } = scrubbed((group) => result(group, 'equal', 'equal'));
-  await pass(5 * dayMs);
-  for (const times of at.values()) {
+it('compares each group within a day, and spreads the scrubs over the day', async () => {
+  const { scrubbing, scrubTimes, advance } = scrubbed((group) => result(group, 'equal', 'equal'));
+  await advance(5 * dayMs);
+  for (const times of scrubTimes.values()) {
     const rests = times.slice(1).map((ms, i) => ms - times[i]!);
     expect(times.length).toBeGreaterThan(5);
     expect(Math.max(...rests)).toBeLessThan(dayMs);
   }
-  const all = [...at.values()].flatMap((times) => times.slice(1)).sort((a, b) => a - b);
+  const all = [...scrubTimes.values()].flatMap((times) => times.slice(1)).sort((a, b) => a - b);
   const apart = all.slice(1).map((ms, i) => ms - all[i]!);
   expect(Math.min(...apart)).toBeGreaterThan(dayMs / groups.length / 2);
   expect(scrubbing.status).toMatchObject({ compared: groups.length, findings: [] });
   expect(scrubbing.status.oldestSeconds).toBeLessThan(dayMs / 1_000);
 });
 
-it('tells once what differs, and shows it until the group is equal again', async () => {
+it('reports a difference once, and shows it in the status until the group is equal again', async () => {
   let isWrong = true;
-  const { scrubbing, found, pass } = scrubbed((group) => {
+  const { scrubbing, found, advance } = scrubbed((group) => {
     return isWrong && group === 3
       ? result(group, 'differs', 'differs')
       : result(group, 'equal', 'equal');
   });
-  await pass(3 * dayMs);
+  await advance(3 * dayMs);
   const told = ['n1 n1-1: DIFFERS'];
   expect(found).toEqual([[3, told]]);
   expect(scrubbing.status.findings).toEqual([{ group: 3, seconds: expect.any(Number), told }]);
   isWrong = false;
-  await pass(dayMs / 20);
+  await advance(dayMs / 20);
   expect(scrubbing.status.findings).toEqual([]);
 });
 
-it('does again soon what could not be compared, and tells that it is old', async () => {
-  const { scrubbing, at, failed, pass } = scrubbed((group) => {
+it('soon retries a group that could not be compared, and reports how stale its result is', async () => {
+  const { scrubbing, scrubTimes, failed, advance } = scrubbed((group) => {
     if (group === 2) throw new Error('no archive answers');
     return group === 5 ? result(group, 'partial', 'unread') : result(group, 'equal', 'equal');
   });
-  await pass(2 * dayMs);
-  expect(at.get(2)!.length).toBeGreaterThan(100);
-  expect(at.get(5)!.length).toBeGreaterThan(100);
+  await advance(2 * dayMs);
+  expect(scrubTimes.get(2)!.length).toBeGreaterThan(100);
+  expect(scrubTimes.get(5)!.length).toBeGreaterThan(100);
   expect(scrubbing.status).toMatchObject({ compared: 4, oldestSeconds: (2 * dayMs) / 1_000 });
   expect([scrubbing.status.lacking, failed.sort()]).toEqual([2, [2, 5]]);
 });
 
-it('takes live copies that are alike for all there is where the region has no archive', async () => {
-  const { scrubbing, pass } = scrubbed((group) => result(group, 'partial', 'alike'), false);
-  await pass(dayMs);
+it('counts matching live replicas as a full comparison if the region has no archive', async () => {
+  const { scrubbing, advance } = scrubbed((group) => result(group, 'partial', 'alike'), false);
+  await advance(dayMs);
   expect(scrubbing.status.compared).toBe(groups.length);
 });
 
 const equal = (group: number): GroupScrub => result(group, 'equal', 'equal');
 
-it('comes to every group though the control plane is started anew every few hours', async () => {
+it('reaches every group even if the control plane restarts every few hours', async () => {
   const compared = new Set<number>();
   for (let beganMs = 0; beganMs < dayMs; beganMs += dayMs / 4) {
-    const { at, pass } = scrubbed(equal, true, beganMs);
-    await pass(dayMs / 4);
-    for (const [group, times] of at) if (times.length > 1) compared.add(group);
+    const { scrubTimes, advance } = scrubbed(equal, true, beganMs);
+    await advance(dayMs / 4);
+    for (const [group, times] of scrubTimes) if (times.length > 1) compared.add(group);
   }
   expect([...compared].sort()).toEqual(groups);
 });
 
-it('spreads the groups that come later over a day, and takes none of them for late', async () => {
-  const { scrubbing, there, at, pass } = scrubbed(equal);
-  await pass(2 * dayMs);
+it('spreads newly added groups over a day, and does not count them as overdue', async () => {
+  const { scrubbing, currentGroups, scrubTimes, advance } = scrubbed(equal);
+  await advance(2 * dayMs);
   const later = Array.from({ length: 30 }, (_, i) => 100 + i);
-  there.push(...later);
-  await pass(minuteMs);
+  currentGroups.push(...later);
+  await advance(minuteMs);
   expect(scrubbing.status.oldestSeconds).toBeLessThan(dayMs / 1_000);
-  await pass(dayMs);
-  const firsts = later.map((group) => at.get(group)![0]!);
+  await advance(dayMs);
+  const firsts = later.map((group) => scrubTimes.get(group)![0]!);
   expect(Math.max(...firsts) - Math.min(...firsts)).toBeGreaterThan(dayMs / 2);
 });

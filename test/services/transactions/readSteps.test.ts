@@ -8,28 +8,28 @@ const release = { is: 'release', stamp: '1-a', key, shape: { version: 0 }, decis
 const begin = { is: 'begin', token: 't', stamp: '1-a', parts: [{ table: 'one', key }] };
 const read = (steps: unknown): unknown => readSteps(JSON.stringify({ steps }));
 
-it('reads steps as they were written', () => {
+it('parses valid steps unchanged', () => {
   const steps = [release, begin, { is: 'read', key }, { is: 'mark' }];
   expect(read(steps)).toEqual(steps);
 });
 
 it.each<[string, unknown]>([
-  ['nothing', null],
-  ['a kind that there is not', { is: 'constructor' }],
+  ['null', null],
+  ['an unknown kind', { is: 'constructor' }],
   ['a missing field', { ...release, shape: undefined }],
-  ['another decision', { ...release, decision: 'maybe' }],
-  ['a stamp that would break a guard apart', { ...release, stamp: '1 a' }],
-  ['a key without a place', { ...release, key: 'a' }],
+  ['an unknown decision', { ...release, decision: 'maybe' }],
+  ['a timestamp that contains the field separator', { ...release, stamp: '1 a' }],
+  ['a key without a key hash', { ...release, key: 'a' }],
   ['a key that is too long', { ...release, key: key + 'a'.repeat(2_048) }],
   ['a part without a key', { ...begin, parts: [{ table: 'one' }] }],
-  ['a step of the ledger with a key', { ...begin, key }],
-  ['a toll below nothing', { is: 'read', key, toll: { cost: -1, share: 0, isHeld: true } }],
-  ['a copy without a time', { ...release, is: 'merge', copy: { value: null }, marks: [] }],
-])('refuses %s', (_, step) => {
+  ['a ledger step with a key', { ...begin, key }],
+  ['a negative capacity charge', { is: 'read', key, toll: { cost: -1, share: 0, isHeld: true } }],
+  ['a replicated item without a timestamp', { ...release, is: 'merge', copy: { value: null }, marks: [] }],
+])('rejects %s', (_, step) => {
   expect(() => read([release, step])).toThrow('step 2 of 2 is not well formed');
 });
 
-it('refuses what is no list, and one that is too long', () => {
+it('rejects a value that is not a list, and a list that is too long', () => {
   expect(() => read({})).toThrow('expected a list');
   expect(() => read(Array(stepsMax + 1).fill(release))).toThrow('expected a list');
 });

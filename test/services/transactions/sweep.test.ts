@@ -1,4 +1,7 @@
-/** A sweep beside more transactions than it recovers at a time, none of which can end: their group is away. */
+/**
+ * Tests of a sweeper that faces more abandoned transactions than it recovers in one pass. No
+ * recovery can finish, because the transactions' group is unavailable.
+ */
 import { setImmediate } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { runningPrefix } from '../../../src/services/transactions/ledgerSteps.ts';
@@ -16,7 +19,11 @@ const abandoned = (token: string): Listed => ({
 const many = (mark: string): Listed[] =>
   Array.from({ length: 1_200 }, (_, i) => abandoned(`${mark}${i}`));
 
-/** Gives a pass, which tells whose recovery was tried, after their locks were `met`. `ledger`: what each of its groups lists. */
+/**
+ * Creates a sweeper over `ledger`, which lists the transactions of each ledger group. The returned
+ * function reports the locks of the `met` transactions as encountered, runs one pass, and returns
+ * the tokens whose recovery was attempted.
+ */
 function sweeping(
   ledger: readonly (readonly Listed[])[],
 ): (...met: string[]) => Promise<readonly string[]> {
@@ -48,7 +55,7 @@ function sweeping(
   };
 }
 
-it('gives each its turn, in each group of the ledger', async () => {
+it('attempts every transaction in rotation, in each group of the ledger', async () => {
   const pass = sweeping([many('a'), many('b')]);
   for (let round = 0; round < 2; round += 1) {
     const tried = [await pass(), await pass(), await pass()];
@@ -57,7 +64,7 @@ it('gives each its turn, in each group of the ledger', async () => {
   }
 });
 
-it('comes to each in the end, while more are left than it can try', async () => {
+it('eventually reaches every transaction, even if new ones arrive faster than it can try them', async () => {
   const listed = [...many('a'), abandoned('z')];
   const pass = sweeping([listed]);
   const tried: string[] = [];
@@ -68,7 +75,7 @@ it('comes to each in the end, while more are left than it can try', async () => 
   expect(tried).toContain('z');
 });
 
-it('takes one at once whose lock somebody has met', async () => {
+it('recovers a transaction at once when a request has encountered its lock', async () => {
   const pass = sweeping([[...many('a'), abandoned('z')]]);
   expect(await pass()).not.toContain('z');
   expect(await pass('z')).toContain('z');

@@ -1,4 +1,4 @@
-/** What a replica that waits does where the log and the items come to it from several nodes. */
+/** Tests of a new replica that catches up while several nodes send it log entries and snapshots. */
 import { describe, expect, it } from 'vitest';
 import { init } from '../../../../src/protocol/membership/state.ts';
 import { CatchUp } from '../../../../src/services/replica/copying/catchUp.ts';
@@ -14,17 +14,20 @@ const write = (slot: number) => {
   return { kind: 'write', call: `c${slot}`, key: 'k', value: `v${slot}` } as const;
 };
 
-/** A replica that has copied slots 1 and 2 from node a, and is told by it to copy items, if it has dropped the rest. */
+/**
+ * Creates a replica that has copied slots 1 and 2 from node a. If `isDropped`, node a has truncated
+ * the rest of its log and directs the replica to copy a snapshot.
+ */
 async function copier(isDropped = true) {
   const store = await ItemStore.open(await memoryEngine(), { pendingBytesMax: 1 << 20 });
   const items = new Items(store, 1, () => 0);
-  const asked: [string, GroupMessage['type']][] = [];
+  const requests: [string, GroupMessage['type']][] = [];
   const takenUp: number[] = [];
   let nowMs = 0;
   const catchUp = new CatchUp({
     state: () => init({ id: 'c-1', leaseMs: 0, driftMs: 0 }),
     nowMs: () => nowMs,
-    sendTo: (node, { type }) => asked.push([node, type]),
+    sendTo: (node, { type }) => requests.push([node, type]),
     keep: () => undefined,
     takeUp: (slot) => takenUp.push(slot),
     copied: [],
@@ -41,27 +44,27 @@ async function copier(isDropped = true) {
     const rest = { copy: 5, slot: 9, base: 7, from, last: false, tokens: [] };
     return { type: 'items', ...rest, after, items: held, sum, ...more };
   };
-  const turns = async (until: () => boolean): Promise<void> => {
+  const waitUntil = async (until: () => boolean): Promise<void> => {
     while (!until()) await new Promise((turn) => setImmediate(turn));
   };
-  const later = (ms: number): void => {
+  const advance = (ms: number): void => {
     nowMs += ms;
     catchUp.tick();
   };
-  return { store, items, asked, takenUp, catchUp, piece, turns, later };
+  return { store, items, requests, takenUp, catchUp, piece, waitUntil, advance };
 }
 
-describe('a replica that copies items', () => {
-  it('takes nothing of the log, nor an epoch, before all of them are there', async () => {
-    const { store, items, takenUp, catchUp, piece, turns } = await copier();
+describe('a replica that copies a snapshot', () => {
+  it('accepts no log entries and no epoch until the snapshot is complete', async () => {
+    const { store, items, takenUp, catchUp, piece, waitUntil } = await copier();
     catchUp.receive(piece('k', null, {}), 'a');
-    // From another node, which was asked before.
+    // A late response from another node.
     catchUp.receive({ type: 'copy', start: 2, entries: [write(3)] }, 'b');
     expect([catchUp.have, catchUp.copied, catchUp.pieces]).toEqual([2, 0, 1]);
     const epoch = { ...from, type: 'epoch', epoch: 2, start: 2, entries: [write(3)] } as const;
     expect(catchUp.completed(epoch)).toBe(undefined);
     catchUp.receive(piece('l', 'k', { last: true }), 'a');
-    await turns(() => {
+    await waitUntil(() => {
       catchUp.receive(piece('l', 'k', { last: true }), 'a');
       return takenUp.length > 0;
     });
@@ -70,60 +73,61 @@ describe('a replica that copies items', () => {
     await store.close();
   });
 
-  it('copies them from another node where a copy has come to nothing', async () => {
-    const { store, items, asked, catchUp, piece, turns, later } = await copier();
+  it('copies the snapshot from another node if the transfer is aborted', async () => {
+    const { store, items, requests, catchUp, piece, waitUntil, advance } = await copier();
     catchUp.receive(piece('k', null, {}), 'a');
     catchUp.receive(piece('k', null, { copy: 6 }), 'a');
-    await turns(() => items.applied === 0);
+    await waitUntil(() => items.applied === 0);
     await store.commit();
-    later(100);
-    await turns(() => {
-      later(4_000);
+    advance(100);
+    await waitUntil(() => {
+      advance(4_000);
       catchUp.follow('b');
-      return asked.at(-1)?.[0] === 'b';
+      return requests.at(-1)?.[0] === 'b';
     });
-    expect(asked.at(-1)).toEqual(['b', 'itemsAsk']);
+    expect(requests.at(-1)).toEqual(['b', 'itemsAsk']);
     catchUp.receive({ type: 'copy', start: 2, entries: [write(3)] }, 'b');
     expect([items.applied, catchUp.copied]).toEqual([0, 0]);
     catchUp.receive(piece('k', null, { last: true }), 'b');
-    await turns(() => items.applied === 9);
+    await waitUntil(() => items.applied === 9);
     expect(items.get('k')).toBe('v9');
     await store.close();
   });
 });
 
-describe('a replica whose source has fallen silent', () => {
-  // Nodes of one machine tick together: what a candidate sends comes just after a question has left.
+describe('a replica whose source has stopped responding', () => {
+  // Nodes on one machine tick together, so a candidate's message arrives just after a request was
+  // sent.
   it.each([
     ['the log', false, 100],
     ['the items', true, 4_000],
   ])('asks a candidate for %s', async (_, isDropped, withinMs) => {
-    const { store, asked, catchUp, later } = await copier(isDropped);
+    const { store, requests, catchUp, advance } = await copier(isDropped);
     for (let ms = 0; ms < withinMs; ms += 100) {
-      later(100);
+      advance(100);
       catchUp.behind('b');
     }
-    expect(asked).toContainEqual(['b', 'copyAsk']);
+    expect(requests).toContainEqual(['b', 'copyAsk']);
     await store.close();
   });
 
-  it('asks whoever the control plane names for the items', async () => {
-    const { store, asked, catchUp, later } = await copier();
+  it('requests the snapshot from the node that the control plane names', async () => {
+    const { store, requests, catchUp, advance } = await copier();
     for (let ms = 0; ms < 4_500; ms += 100) {
-      later(100);
+      advance(100);
       catchUp.follow('b');
     }
-    expect(asked).toContainEqual(['b', 'copyAsk']);
+    expect(requests).toContainEqual(['b', 'copyAsk']);
     await store.close();
   });
 
-  it('goes on with a copy of items whose source is merely slow', async () => {
-    const { store, asked, catchUp, later } = await copier();
+  it('continues a snapshot transfer whose source is merely slow', async () => {
+    const { store, requests, catchUp, advance } = await copier();
     for (let ms = 0; ms < 3_000; ms += 100) {
-      later(100);
+      advance(100);
       catchUp.behind('b');
     }
-    expect(asked.map(([node]) => node)).not.toContain('b');
+    expect(requests.map(([node]) => node)).not.toContain('b');
     await store.close();
   });
 });

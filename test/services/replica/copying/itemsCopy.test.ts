@@ -1,4 +1,7 @@
-/** Items that go from one node to another in pieces: all of one slot, whatever is lost on the way. */
+/**
+ * Tests of snapshot transfer between two nodes. The receiver gets the items of exactly one slot,
+ * whichever messages are lost.
+ */
 import { fc, it } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
 import { ItemsCopy } from '../../../../src/services/replica/copying/itemsCopy.ts';
@@ -25,7 +28,10 @@ const unexpected = (error: unknown): void => {
 
 const write = (key: string) => ({ kind: 'write', call: 'c', key, value }) as const;
 
-/** A copy over a network that loses what it is told to; the source may be another one from then on. */
+/**
+ * Transfers a snapshot over a network that drops messages in the repeating pattern `losses`. The
+ * sender restarts once `restartAt` messages have been sent.
+ */
 async function copied(losses: readonly boolean[], restartAt: number): Promise<Copied | undefined> {
   const [source, target] = [await itemsOf(), await itemsOf()];
   source.items.apply(
@@ -55,7 +61,7 @@ async function copied(losses: readonly boolean[], restartAt: number): Promise<Co
     nowMs: () => nowMs,
     sendTo: (_, ask) => {
       if (sent === restartAt) give = make();
-      // Later writes are not of the copy.
+      // Writes made during the transfer are not part of the snapshot.
       source.items.apply(source.items.applied + 1, [write(`k${sent % 3}-late`)]);
       if (!lost()) queueMicrotask(() => give.answer(ask, 'target'));
     },
@@ -80,7 +86,7 @@ async function copied(losses: readonly boolean[], restartAt: number): Promise<Co
   return result;
 }
 
-/** A copy over a network that loses nothing, and takes its time. */
+/** Transfers a snapshot over a reliable network that delays every message. */
 async function slowly(
   delayMs: number,
 ): Promise<{ result: Copied | undefined; copies: number; pieces: number }> {
@@ -128,9 +134,9 @@ async function slowly(
   return { result, copies, pieces };
 }
 
-describe('a copy of items', () => {
+describe('a snapshot transfer', () => {
   it.prop([fc.array(fc.boolean(), { minLength: 1, maxLength: 8 })], { seed, numRuns: 15 })(
-    'comes whole over a network that loses messages',
+    'delivers all items over a network that loses messages',
     async (losses) => {
       fc.pre(losses.includes(false));
       const result = await copied(losses, -1);
@@ -138,15 +144,15 @@ describe('a copy of items', () => {
     },
   );
 
-  it('comes with where the log follows and the tokens before that', async () => {
+  it('includes the position at which the log continues and the idempotency tokens before it', async () => {
     expect(await copied([false], -1)).toEqual({ base: 4, from, tokens });
   });
 
-  it('ends, and leaves nothing, where its source begins anew', async () => {
+  it('aborts and leaves no items behind if the sender restarts', async () => {
     expect(await copied([false], 4)).toBe(undefined);
   });
 
-  it('ends as soon as its source tells of another copy, whatever its number', async () => {
+  it('aborts as soon as the sender sends a chunk of another snapshot, whether older or newer', async () => {
     for (const number of [3, 9]) {
       let ended = false;
       const copy = new ItemsCopy({
@@ -166,19 +172,20 @@ describe('a copy of items', () => {
     }
   });
 
-  it('goes on where every answer comes later than it is asked for again', async () => {
+  it('continues when every response arrives after its request was retried', async () => {
     const { result, copies, pieces } = await slowly(1_100);
     expect(result).toEqual({ base: 4, from, tokens });
     expect(copies).toBe(1);
-    // Three of four items and one of none; what is asked for twice does not hold up the rest.
+    // There are three chunks of four items and an empty one. A duplicate request does not delay
+    // later chunks.
     expect(pieces).toBeLessThanOrEqual(3 * 4);
   });
 
-  it('ends where its source has nothing to say', async () => {
+  it('aborts if the sender does not respond', async () => {
     expect((await slowly(60_000)).result).toBe(undefined);
   });
 
-  it('begins anew where the log has been cut behind the one that was given', async () => {
+  it('takes a new snapshot if the log has been truncated past the previous one', async () => {
     const { store, items } = await itemsOf();
     items.apply(1, [write('k')]);
     let base = 4;

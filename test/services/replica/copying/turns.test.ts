@@ -1,4 +1,4 @@
-/** Work that waits its turn, and the copies of items that a node makes and serves at once. */
+/** Tests of the semaphore that limits how many snapshots a node sends and receives at once. */
 import { describe, expect, it } from 'vitest';
 import { Items } from '../../../../src/services/replica/items.ts';
 import { ItemsCopy } from '../../../../src/services/replica/copying/itemsCopy.ts';
@@ -11,8 +11,8 @@ import type { ItemSnapshot } from '../../../../src/storage/items/itemSnapshot.ts
 import { ItemStore } from '../../../../src/storage/items/itemStore.ts';
 import type { Engine } from '../../../../src/storage/items/itemStore.ts';
 
-describe('turns', () => {
-  it('are taken in the order in which they were asked for, so many at once', () => {
+describe('the copy semaphore', () => {
+  it('grants permits in the order of the requests, up to its limit', () => {
     const turns = new Turns(2);
     const began: number[] = [];
     const all = [0, 1, 2, 3, 4].map((i) => {
@@ -23,14 +23,14 @@ describe('turns', () => {
     expect([began, turns.running, turns.waiting]).toEqual([[0, 1], 2, 3]);
     all[2]!.leave();
     all[1]!.leave();
-    // Who leaves twice makes room once.
+    // Releasing a permit twice frees only one place.
     all[1]!.leave();
     expect([began, turns.running, turns.waiting]).toEqual([[0, 1, 3], 2, 1]);
     all[0]!.leave();
     expect([began, turns.running, turns.waiting]).toEqual([[0, 1, 3, 4], 2, 0]);
   });
 
-  it('that are for the taking are taken from their owners, the oldest first, when others wait', () => {
+  it('reclaims idle permits, oldest first, when other requests are waiting', () => {
     const turns = new Turns(2);
     const events: string[] = [];
     const [a, b, c, d] = ['a', 'b', 'c', 'd'].map((name) => {
@@ -73,7 +73,7 @@ async function stored(): Promise<Stored> {
   return { engine, store: await ItemStore.open(engine, { pendingBytesMax: 64 << 20 }) };
 }
 
-/** Two nodes and the network between them: one copies groups that the other has. */
+/** Two nodes and the network between them. The target copies groups from the source. */
 class Copying {
   readonly #source: Stored;
   readonly #target: Stored;
@@ -93,7 +93,7 @@ class Copying {
     this.#target = target;
   }
 
-  /** A snapshot that tells how many of its kind are open. */
+  /** Takes a snapshot, and counts it as open until it is closed. */
   #snapshot(group: number): ItemSnapshot {
     const snapshot = this.#source.store.snapshot(group);
     this.#open += 1;
@@ -138,7 +138,7 @@ class Copying {
   }
 
   async turn(): Promise<void> {
-    await new Promise((turn) => setImmediate(turn));
+    await new Promise((resolve) => setImmediate(resolve));
     this.#nowMs += 50;
     for (const each of [...this.#copies, ...this.#sources]) each.tick();
   }
@@ -148,8 +148,8 @@ class Copying {
   }
 }
 
-describe('copies of items', () => {
-  it('of many groups run so many at once on either node, and none is left out', async () => {
+describe('snapshot transfers', () => {
+  it('respect the concurrency limit of each node, and complete for every group', async () => {
     const [source, target] = [await stored(), await stored()];
     for (let group = 1; group <= groups; group += 1) {
       const items = new Items(source.store, group, () => 0);
@@ -171,7 +171,7 @@ describe('copies of items', () => {
     await Promise.all([source.store.close(), target.store.close()]);
   });
 
-  it('of a damaged item come to nothing, and the node that has it is told', async () => {
+  it('abort at a corrupt item, and report it to the sending node', async () => {
     const [source, target] = [await stored(), await stored()];
     const items = new Items(source.store, 1, () => 0);
     items.apply(
@@ -187,7 +187,7 @@ describe('copies of items', () => {
     copying.begin(1);
     while (copying.done.size < 1) await copying.turn();
     expect(copying.done.get(1)).toBe(undefined);
-    // It is asked for again, and told each time.
+    // The request is retried, and each attempt reports the corruption.
     expect(copying.failures[0]).toBeInstanceOf(ItemsDamaged);
     expect(copying.failures.every((error) => error instanceof ItemsDamaged)).toBe(true);
     const copy = new Items(target.store, 1, () => 0);
