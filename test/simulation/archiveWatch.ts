@@ -1,14 +1,16 @@
 /**
- * Whoever writes to the archive may end after any object. What must hold: a scrub that came then would
- * find nothing wrong with it.
+ * Checks the archive of a simulated region while it is being written.
+ *
+ * Invariant: A writer may crash after any object, so a scrub must find the archive intact after
+ * every write.
  */
 import { Archive } from '../../src/storage/archive/archive.ts';
 import type { ObjectStore } from '../../src/storage/archive/objectStore.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';
 
-const refuse = (): Promise<void> => Promise.reject(new Error('who looks changes nothing'));
+const refuse = (): Promise<void> => Promise.reject(new Error('the snapshot of the archive is read-only'));
 
-/** As it is now, and at once. */
+/** Returns a read-only snapshot of the objects, which responds without simulated delay. */
 export function storeOf(objects: ReadonlyMap<string, Buffer>): ObjectStore {
   const all = new Map(objects);
   const names = [...all.keys()].sort();
@@ -21,7 +23,10 @@ export function storeOf(objects: ReadonlyMap<string, Buffer>): ObjectStore {
   };
 }
 
-/** A look reads all there is: so it is taken after each of the first objects, and ever more seldom. */
+/**
+ * A check reads the whole archive, so it runs after each of the first writes and then at
+ * exponentially growing intervals.
+ */
 export function watchArchive(region: SimulatedRegion): void {
   let [written, next] = [0, 1];
   const look = async (): Promise<void> => {
@@ -29,7 +34,7 @@ export function watchArchive(region: SimulatedRegion): void {
     for (const group of region.groups) {
       const [found] = await archive.verify(group);
       if (found === undefined) continue;
-      region.wrong ??= `the archive is taken for damaged: group ${group}: ${JSON.stringify(found)}`;
+      region.wrong ??= `the archive is reported as damaged: group ${group}: ${JSON.stringify(found)}`;
     }
   };
   region.objects.written = () => {

@@ -1,7 +1,13 @@
-/** Where a group has to come to: nothing is sent again for ever, and nothing that was told once is missed for ever. */
+/**
+ * The quiescent state that every group must reach after faults end. It shows that no message is
+ * resent forever and that no lost message stays missing.
+ */
 import type { Machine } from './machine.ts';
 
-/** Its leader knows that every member has come to the end of the log, and each member that all of it is chosen. */
+/**
+ * Whether the leader knows that every member has the whole log, and every member knows that all of
+ * it is chosen.
+ */
 export function isAtRest(number: number, machines: readonly Machine[]): boolean {
   const states = machines.flatMap(({ node }) => node?.replicas.get(number)?.state ?? []);
   const leader = states.find(({ phase }) => phase === 'leader');

@@ -1,6 +1,8 @@
 /**
- * A region in use, to which a test does one kind of harm again and again. What must hold meanwhile: the invariants
- * of the specs after every event, and in the end one order of all that its clients saw.
+ * A simulated region under client load, into which a test injects one kind of fault repeatedly.
+ *
+ * Invariants: The specs' invariants hold after every event, and the clients' history is
+ * linearizable.
  */
 import { calmTimes } from './calmRegion.ts';
 import { Ground, perSecond } from './drills/ground.ts';
@@ -63,7 +65,10 @@ export class BadDay {
     await this.whole();
   }
 
-  /** All nodes are ready, and stay so up to a moment that is drawn: no fault meets the same phase of a lease. */
+  /**
+   * Waits until all nodes are ready, and then for a random time, so that successive faults hit
+   * different phases of a lease.
+   */
   async whole(): Promise<void> {
     await this.ground.fast();
     await this.ground.ready();
@@ -71,7 +76,7 @@ export class BadDay {
     await this.ground.ready();
   }
 
-  /** Until any of the writes is acknowledged that begin from now on, ten a second. */
+  /** Starts ten writes a second, and returns the time until the first of them is acknowledged. */
   async pauseMs(): Promise<number> {
     const beganMs = this.nowMs;
     let isOver = false;
@@ -84,7 +89,10 @@ export class BadDay {
     return this.nowMs - beganMs;
   }
 
-  /** How a strong read and a write end for a client that reaches one node alone. */
+  /**
+   * Returns the statuses of a consistent read and a write by a client that can reach only this
+   * node.
+   */
   async askAlone(node: string): Promise<readonly string[]> {
     const { region } = this;
     const others = region.hosts.filter((host) => host !== node);
@@ -109,16 +117,22 @@ export class BadDay {
     await this.ground.reach(() => workload.running === 0, 'a client is not answered');
     const reads = keys.map((key) => workload.get(this.#caller, this.#own.client, key));
     const last = await this.ground.done(Promise.all(reads), 'a read');
-    if (last.some(({ status }) => status !== 'ok')) throw new Error('a key is not read in the end');
+    if (last.some(({ status }) => status !== 'ok')) throw new Error('the final read of a key failed');
     const found = workload.judge();
     if (found !== undefined) throw new Error(found.why);
   }
 }
 
-/** Of one region: so its history stays short, and a round that fails is soon there again. */
+/**
+ * The number of rounds per region. A small number keeps its history short and makes a failing round
+ * quick to reproduce.
+ */
 const roundsOfDay = 10;
 
-/** Gives what each round has given. Before each the region is whole. */
+/**
+ * Calls `harm` for the given number of rounds, and returns the result of each. The region is
+ * healthy at the start of every round.
+ */
 export async function badDays<T>(
   rounds: number,
   harm: (day: BadDay, round: number) => Promise<T>,

@@ -1,8 +1,11 @@
 /**
- * Clients with transactions, of a simulated region or a real one: transfers, names that are unique, audits,
- * and single reads and writes beside them. What must hold: every audit finds all the money, no debt, and no
- * name without its user; the history is serializable, and linearizable on each item; in the end names are
- * as the renames left them, and transactions still commit.
+ * A transactional workload for a simulated or real region. Clients transfer money, claim unique
+ * names and run audits, mixed with single-item reads and writes.
+ *
+ * Invariants:
+ * - Every audit finds the full amount of money, no negative balance, and no name without its user.
+ * - The history is serializable, and linearizable for each item.
+ * - At the end, the names agree with the renames, and transactions can still commit.
  */
 import { checkTransactions } from 'bisim/history';
 import type { Operation, Status } from 'bisim/history';
@@ -24,7 +27,7 @@ import type { SeededRandom } from './seededRandom.ts';
 import type { Answered } from './simulatedEndpoint.ts';
 
 export interface BankOptions {
-  /** What its keys and tokens begin with. */
+  /** The prefix of the workload's keys and idempotency tokens. */
   readonly name: string;
   readonly random: SeededRandom;
   readonly ask: (operation: string, request: object) => Promise<Answered>;
@@ -45,11 +48,17 @@ const reasons = ['None', 'ConditionalCheckFailed', 'TransactionConflict'];
 const triesMax = 4;
 const retryUs = 300_000;
 const impatienceUs = 30_000;
-/** Where all is calm, an endpoint whose clock is behind may still have each of its transactions cancelled. */
+/**
+ * Even without faults, an endpoint whose clock is behind may have all of its transactions
+ * cancelled, so the final checks retry this many times.
+ */
 const calmTriesMax = 40;
 
 export class Bank {
-  /** Accounts are lists, and a history has either those or values that are written. No call has both. */
+  /**
+   * Accounts are append-only lists and names are registers. The checker cannot mix the two in one
+   * history, and no transaction touches both.
+   */
   readonly #histories: Readonly<Record<Kind, Operation[]>> = { accounts: [], names: [] };
   readonly #o: BankOptions;
   readonly #accounts: readonly string[];
@@ -72,7 +81,7 @@ export class Bank {
     return Object.values(this.#histories).flat();
   }
 
-  /** One call of a client. */
+  /** Performs one randomly chosen client operation. */
   async call(): Promise<void> {
     const kind = this.#o.random.below(12);
     if (kind < 4) await this.#transfer(firstMoney / 2);
@@ -84,7 +93,10 @@ export class Bank {
     else await this.#book();
   }
 
-  /** Once all clients are done. Whether all items could be read: none is locked. */
+  /**
+   * The final audit, to be called after all clients have stopped. Returns whether every item could
+   * be read, which shows that none is locked.
+   */
   async audit(): Promise<boolean> {
     if (!(await this.#auditMoney())) return false;
     const partners = await this.#auditNames();
@@ -97,7 +109,10 @@ export class Bank {
     return true;
   }
 
-  /** Once all is calm: what cannot be done even then. A store that refuses everything breaks no other rule. */
+  /**
+   * Call after the faults have ended. Returns which kind of operation still cannot succeed, if any.
+   * Without this check, a store that rejects everything would pass.
+   */
   async undone(): Promise<string | undefined> {
     if (!(await this.#atLast(() => this.#transfer(1)))) return 'no transfer commits';
     if (!(await this.#atLast(() => this.#renamed()))) return 'no rename takes effect';
@@ -138,13 +153,16 @@ export class Bank {
     return ending.status === 'ok';
   }
 
-  /** As clients do with a token, also where it is only they who have missed the answer. */
+  /**
+   * Sends a transaction and retries it with the same idempotency token. Sometimes it also retries
+   * after a definite response, like a client that never received it.
+   */
   async #writeOnce(request: object, known: Status = 'fail'): Promise<Ending> {
     const { random, wait } = this.#o;
     for (let tries = 0; tries < triesMax; tries += 1) {
       const { status, json } = await this.#ask('TransactWriteItems', request);
       if (known === 'ok' && 'CancellationReasons' in json)
-        this.#o.fail('a transaction is cancelled that was done before');
+        this.#o.fail('a transaction is cancelled after it had committed');
       if (known !== 'ok' && status !== 'fail') known = status;
       if (status !== 'info' && random.chance(0.9)) break;
       await wait(random.around(retryUs));
@@ -180,7 +198,10 @@ export class Bank {
     );
   }
 
-  /** The read that follows at once shows whether an acknowledgement came too early. */
+  /**
+   * Retries a transfer while its first request is still running. The read that follows shows
+   * whether the retry was acknowledged too early.
+   */
   async #transferImpatiently(
     request: object,
     appends: readonly unknown[],
@@ -210,7 +231,7 @@ export class Bank {
     const TransactItems = isClaim
       ? [claim(user, name, id), claim(name, user, id)]
       : [giveUp(user, name), giveUp(name, user)];
-    // The condition of a claim is a read that has found nothing.
+    // The condition of a claim counts as a read that found no item.
     const reads = isClaim ? [user, name].map((key) => ['r', key, null]) : [];
     const writes = [user, name].map((key) => ['w', key, isClaim ? id : null]);
     return this.#record('names', [...reads, ...writes], async () => {
@@ -220,7 +241,10 @@ export class Bank {
     });
   }
 
-  /** A user gives up his name, or claims a free one. Whether that was acknowledged, and is seen. */
+  /**
+   * Makes a user release their name or claim a free one. Returns whether the change was
+   * acknowledged and is visible.
+   */
   async #renamed(): Promise<boolean> {
     const before = await this.#auditNames();
     if (before === undefined) return false;
@@ -258,7 +282,10 @@ export class Bank {
     );
   }
 
-  /** An audit of all accounts mostly meets a lock, and so seldom has a second round while others write. */
+  /**
+   * Reads only two accounts. An audit of all accounts usually hits a lock, so it rarely reaches its
+   * second round while other clients write.
+   */
   async #readPair(): Promise<void> {
     const pair = this.#anyPair();
     const reads = pair.map((account) => ['r', account, null]);
@@ -282,7 +309,7 @@ export class Bank {
     });
   }
 
-  /** undefined: they could not be read. */
+  /** Returns undefined if the names could not be read. */
   async #auditNames(): Promise<Partners | undefined> {
     const keys = [...this.#users, ...this.#names];
     let items: Items | undefined;
@@ -297,7 +324,7 @@ export class Bank {
       items?.flatMap((item) => (item ? [[item.k.S, item.partner!.S] as const] : [])),
     );
     if ([...partners].some(([key, partner]) => partners.get(partner) !== key))
-      this.#o.fail(`an audit finds names and users apart: ${JSON.stringify([...partners])}`);
+      this.#o.fail(`an audit finds names and users that disagree: ${JSON.stringify([...partners])}`);
     return items && partners;
   }
 
@@ -308,7 +335,7 @@ export class Bank {
         'serializable-and-per-item-linearizable',
       );
       if (verdict !== 'ok')
-        return `the history of the bank's ${kind} is no right one: ${verdict}: ${JSON.stringify(anomalies[0])}`;
+        return `the history of the bank's ${kind} is invalid: ${verdict}: ${JSON.stringify(anomalies[0])}`;
     }
     return undefined;
   }

@@ -1,6 +1,7 @@
 /**
- * The requests of a bank's clients. An account has money, and the list of all that was booked on it; a user
- * has at most one name, and a name at most one user, each of which tells of the other.
+ * Request builders for the bank workload. An account has a balance and a list of the ids of all its
+ * bookings. A user has at most one name and a name at most one user, and each of the two items
+ * refers to the other as its `partner`.
  */
 export const bankTable = 'bank';
 export const firstMoney = 100;
@@ -34,11 +35,14 @@ export const createBank = {
   ],
 };
 
-/** Of the answer to DescribeTable. */
+/** Extracts the stream ARN from a DescribeTable response. */
 export const streamIn = ({ Table }: Readonly<Record<string, unknown>>): string =>
   (Table as { readonly LatestStreamArn: string }).LatestStreamArn;
 
-/** An account is made by its first booking. `id`: no other booking has it. */
+/**
+ * An update that adds `amount` to an account, and creates the account if necessary. `id` must be
+ * unique to the booking.
+ */
 export function booking(account: string, id: number, amount: number): object {
   const isTaken = amount < 0;
   return {
@@ -63,7 +67,7 @@ export const solvency = (account: string): object => ({
   ExpressionAttributeValues: { ':least': N(firstMoney / 2) },
 });
 
-/** `id`: by it a history tells which claim a read has seen. */
+/** `id` lets the history checker tell which claim a read has observed. */
 export const claim = (k: string, partner: string, id = 0): object => ({
   Put: {
     TableName,

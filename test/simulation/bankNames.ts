@@ -1,18 +1,20 @@
 /**
- * What the clients of a bank were told of their renames. A name is claimed where it is free and given up
- * where it is held, so for each user and name the two take turns. What must hold: in the end the user has
- * the name just if there was one claim more.
+ * Records the outcomes of the bank's renames. A name can be claimed only while it is free and
+ * released only while it is held, so claims and releases alternate for each user and name.
+ *
+ * Invariant: At the end, a user holds a name exactly if there was one more claim than there were
+ * releases.
  */
 import type { Status } from '../../conformance/history.ts';
 
 export interface Rename {
   readonly user: string;
   readonly name: string;
-  /** Otherwise the name is given up. */
+  /** False if the user releases the name. */
   readonly isClaim: boolean;
 }
 
-/** Of each user and each name that is there, the other one. */
+/** Maps each user that has a name to that name, and the name to its user. */
 export type Partners = ReadonlyMap<string, string>;
 
 export class Renames {
@@ -22,7 +24,10 @@ export class Renames {
     this.#told.push({ ...rename, status });
   }
 
-  /** Once nobody renames any more. undefined: the renames explain who has this name. */
+  /**
+   * Call after all renames have ended. Returns a discrepancy, or undefined if the renames explain
+   * whether the user holds the name.
+   */
   unexplained(user: string, name: string, partners: Partners): string | undefined {
     const own = this.#told.filter((each) => each.user === user && each.name === name);
     const count = (isClaim: boolean, status: Status): number =>
@@ -33,8 +38,8 @@ export class Renames {
     const missingClaims = Number(isHeld) - (claims - giveUps);
     if (missingClaims <= openClaims && -missingClaims <= openGiveUps) return undefined;
     return (
-      `${user} ${isHeld ? 'has' : 'does not have'} ${name}, which was claimed ${claims} times and given up ` +
-      `${giveUps} times; of ${openClaims} and ${openGiveUps} more nobody knows`
+      `${user} ${isHeld ? 'has' : 'does not have'} ${name}, which was claimed ${claims} times and released ` +
+      `${giveUps} times; ${openClaims} more claims and ${openGiveUps} more releases are in doubt`
     );
   }
 }

@@ -1,8 +1,11 @@
 /**
- * A bank in a simulated region, whose coordinators are killed and stopped, and do not agree on the time. What
- * must hold, beside what bank.ts asks: once all is calm the ledger has ended all, no lock is left, the index
- * has what the table has, and who has read the stream all the while has seen every change once, in its item's
- * order.
+ * Runs the bank workload in a simulated region whose transaction coordinators are killed, paused
+ * and given skewed clocks.
+ *
+ * Invariants, in addition to those of bank.ts, once the faults have ended:
+ * - The ledger has finished every transaction, and no lock remains.
+ * - The index matches the table.
+ * - A client that read the stream throughout has seen every change once, in order for each item.
  */
 import type { Operation } from '../../conformance/history.ts';
 import { isUnanswered } from '../../src/services/requests/requestErrors.ts';
@@ -17,16 +20,28 @@ import type { TableWorkloadOptions } from './tableWorkload.ts';
 import { StreamReader } from './streamReader.ts';
 
 const clientsCount = 4;
-/** Steps that are late let others in between those of one transaction, and splits too. */
+/**
+ * The fraction of transaction steps that are delayed, and their mean delay. Delays let other
+ * transactions and splits interleave with a transaction's steps.
+ */
 const late = { share: 0.15, meanUs: 150_000 };
-/** A whole transaction has to fit between the rounds of a read, so in a brief run the second is late more often. */
+/**
+ * A whole write transaction must fit between the two rounds of a read, so a brief run delays the
+ * second round more often.
+ */
 const lateConfirmShare = 0.5;
-/** In a brief run, the share of late steps whose transaction is recovered meanwhile, as if it were abandoned. */
+/**
+ * In a brief run, the fraction of delayed steps whose transaction is recovered during the delay, as
+ * if it were abandoned.
+ */
 const recoveredShare = 0.4;
-/** Before the faults clients are busy, and groups may split; `restUs` is between calls, `splitUs` between splits. */
+/**
+ * A phase of heavy load and splits before the faults. `restUs` is the mean pause between calls, and
+ * `splitUs` that between splits.
+ */
 const rush = { forUs: 3_000_000, briefUs: 2_000_000, restUs: 20_000, splits: 4, splitUs: 300_000 };
 const hourMs = 3_600_000;
-/** Once nothing is wrong any more, sweeps have ended all that was abandoned within this time. */
+/** After the faults end, the sweepers must finish all abandoned transactions within this time. */
 const recoveredUs = 15_000_000;
 const lookUs = 500_000;
 
@@ -70,7 +85,7 @@ export class BankWorkload {
     return this.#bank.history;
   }
 
-  /** Returns how long the step waits. */
+  /** Returns the delay of a step, in microseconds. */
   #delay(step: ItemStep): number {
     const random = this.#random;
     const isBrief = this.#o.isImpatient === true;
@@ -83,20 +98,24 @@ export class BankWorkload {
     return random.around(late.meanUs);
   }
 
-  /** Recovery must be safe at any step, but a sweep waits for longer than a brief run lasts. */
+  /**
+   * Forces the recovery of a running transaction. Recovery must be safe at any step, but the
+   * sweeper's own timeout is longer than a brief run.
+   */
   async #recover(stamp: string): Promise<void> {
     const { sweep, coordinator } = this.#random.pick(this.endpoints.all).context.transactions;
     const entry = (await sweep.running()).find((each) => each.stamp === stamp);
     if (entry !== undefined) await coordinator.recover(entry);
   }
 
-  /** Before the faults begin, so that these meet transactions, and not the making of groups. */
+  /** Runs before the faults, so that they hit transactions instead of the creation of groups. */
   async prepare(): Promise<void> {
     const { endpoints } = this;
     endpoints.begin();
     await endpoints.insist('CreateTable', createBank, { already: 'ResourceInUse' });
     const arn = streamIn(await endpoints.insist('DescribeTable', { TableName: bankTable }));
-    // Iterators expire by the clocks of endpoints, which may be an hour apart.
+    // The reader uses one endpoint, because iterators expire by the endpoints' clocks, which may be
+    // an hour apart.
     const at = endpoints.all[0]!;
     this.#reader = new StreamReader(
       (operation, request) => endpoints.insist(operation, request, { at }),
@@ -111,7 +130,10 @@ export class BankWorkload {
     if (this.#o.splits || this.#o.isImpatient === true) await this.#rush();
   }
 
-  /** Under faults clients mostly wait, and splits are refused: there transactions seldom meet a split, or each other. */
+  /**
+   * Runs heavy load without faults. Under faults, clients mostly wait and splits are refused, so
+   * transactions rarely conflict with a split or with each other.
+   */
   async #rush(): Promise<void> {
     const { region } = this.#o;
     const endUs = region.events.nowUs + (this.#o.splits ? rush.forUs : rush.briefUs);
@@ -124,7 +146,7 @@ export class BankWorkload {
     await Promise.all(clients);
   }
 
-  begin(): void {
+  start(): void {
     const { endpoints } = this;
     endpoints.endNowAndThen(this.#random.pick([1_000_000, 5_000_000]));
     if (this.#random.chance(0.5)) endpoints.run(() => this.#stopNowAndThen());
@@ -150,7 +172,10 @@ export class BankWorkload {
     }
   }
 
-  /** For about as long as it takes a sweep to lose its patience. */
+  /**
+   * Repeatedly pauses an endpoint, for about as long as a sweeper takes to consider a transaction
+   * abandoned.
+   */
   async #stopNowAndThen(): Promise<void> {
     const [endpoints, random] = [this.endpoints, this.#random];
     for (;;) {
@@ -167,7 +192,9 @@ export class BankWorkload {
     return Items as readonly BankItem[];
   }
 
-  /** Looks again and again until nothing is wrong; gives what still is when the time is over. */
+  /**
+   * Polls until the check reports no problem. Returns the problem that remains at `endUs`, if any.
+   */
   async #byThen(endUs: number, look: () => Promise<Wrong>): Promise<Wrong> {
     for (;;) {
       const wrong = await look();
@@ -178,7 +205,7 @@ export class BankWorkload {
 
   #unended(): Promise<Wrong> {
     return this.endpoints.all[0]!.context.transactions.sweep.running().then(
-      ([first]) => first && `the ledger has not ended ${JSON.stringify(first)}`,
+      ([first]) => first && `the ledger has not finished ${JSON.stringify(first)}`,
       (error: unknown) => `the ledger cannot be read: ${String(error)}`,
     );
   }
@@ -192,18 +219,22 @@ export class BankWorkload {
     const endUs = this.#o.region.events.nowUs + recoveredUs;
     const unended = await this.#byThen(endUs, () => this.#unended());
     if (unended !== undefined) return unended;
-    // Once only: who meets a lock has it looked at, and that would free one that was left.
-    if (!(await this.#bank.audit())) return 'a lock is left, and the ledger has ended all';
+    // The audit is not retried. A request that hits a lock triggers its recovery, which would hide
+    // a leaked lock.
+    if (!(await this.#bank.audit())) return 'a lock is left although the ledger has finished every transaction';
     const items = await this.#scan({ ConsistentRead: true });
     const unindexed = await this.#byThen(endUs, () => this.#unindexed(items));
     if (unindexed !== undefined) return unindexed;
     while (await this.#reader!.round(1_000));
-    // Last, as a write would mend an entry of the index that is wrong.
+    // The liveness check comes last, because its writes would repair an incorrect index entry.
     return this.#reader!.judge(items) ?? this.#bank.undone();
   }
 
-  /** Once all clients are done. Nobody needs the endpoints afterwards. */
-  async uneven(): Promise<Wrong> {
+  /**
+   * Call after all clients have stopped. Returns the first violated invariant, and kills the
+   * endpoints, which are no longer needed.
+   */
+  async checkConvergence(): Promise<Wrong> {
     const wrong = await this.#uneven();
     for (const endpoint of this.endpoints.all) endpoint.kill();
     return wrong;

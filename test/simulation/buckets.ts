@@ -1,4 +1,4 @@
-/** The buckets of a simulated world: among the objects of its store, and away when that is. */
+/** Simulated S3 buckets. They are kept in the simulated object store, and so share its outages. */
 import type { ObjectStore } from '../../src/storage/archive/objectStore.ts';
 import { Buckets } from '../../src/storage/buckets/buckets.ts';
 

@@ -1,7 +1,7 @@
 /**
- * Clients that write batches of large items faster than a partition admits them, and read them back
- * page by page. Each has a partition key of its own and writes every sort key once, so it knows
- * which items a consistent Query or Scan must return, and which it must not.
+ * A workload whose clients write batches of large items faster than a partition admits them, and
+ * read them back page by page. Each client has its own partition key and writes every sort key
+ * once, so it knows which items a consistent Query or Scan must return and which it must not.
  */
 import type { Operation } from 'bisim/history';
 import { Endpoints } from './endpoints.ts';
@@ -10,9 +10,12 @@ import type { TableWorkloadOptions } from './tableWorkload.ts';
 
 const TableName = 'bulk';
 const clientCount = 2;
-/** Together these exceed a page of a read, and a piece of a replica's copy. */
+/** A client's items together exceed both a result page and a chunk of a snapshot transfer. */
 const itemBytes = 150_000;
-/** Binary values are larger in a node than by DynamoDB's count, so the limits of both are reached. */
+/**
+ * Binary values take more space in a node than DynamoDB counts for them, so both size limits are
+ * reached.
+ */
 const payload = { B: Buffer.alloc(itemBytes, 0xff).toString('base64') };
 const itemsPerClient = 16;
 const restUs = 150_000;
@@ -36,11 +39,11 @@ interface Item {
   readonly s: { readonly N: string };
 }
 
-/** By sort key. */
+/** The outcome of each write, indexed by sort key. */
 type Outcomes = ('written' | 'refused' | 'unknown')[];
 
 export class BulkWorkload {
-  /** Its reads are checked as they return. */
+  /** Always empty, because reads are checked as they return. */
   readonly history: readonly Operation[] = [];
   readonly endpoints: Endpoints;
   readonly #random: SeededRandom;
@@ -53,7 +56,7 @@ export class BulkWorkload {
       endpoint.more = () => ({ admission: { isHeld: true } });
   }
 
-  /** Fills the table, so that the faults meet replicas with much to copy. */
+  /** Fills the table before the faults, so that replicas have a lot of data to copy. */
   async prepare(): Promise<void> {
     this.endpoints.begin();
     await this.endpoints.insist('CreateTable', table, { already: 'ResourceInUse' });
@@ -67,7 +70,7 @@ export class BulkWorkload {
     await Promise.all([...this.#outcomes].map(fill));
   }
 
-  begin(): void {
+  start(): void {
     const { endpoints } = this;
     for (const [key, outcomes] of this.#outcomes) {
       endpoints.run(async () => {
@@ -98,7 +101,7 @@ export class BulkWorkload {
       outcomes[s] = error === undefined && !unprocessed.includes(s) ? 'written' : 'refused';
   }
 
-  /** Gives up at a page that cannot be read, unless `mustFinish`. */
+  /** Gives up at the first page that cannot be read, unless `mustFinish` is set. */
   async #read(key: string, outcomes: Outcomes, mustFinish = false): Promise<void> {
     const operation = this.#random.pick(['Query', 'Scan']);
     const request = {
@@ -132,8 +135,8 @@ export class BulkWorkload {
       );
   }
 
-  /** Reads everything once more, after the faults. */
-  async uneven(): Promise<string | undefined> {
+  /** Reads everything once more after the faults. Problems are reported through `judge`. */
+  async checkConvergence(): Promise<string | undefined> {
     for (const [key, outcomes] of this.#outcomes) await this.#read(key, outcomes, true);
     return undefined;
   }

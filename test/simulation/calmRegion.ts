@@ -1,4 +1,7 @@
-/** A simulated region with two endpoints, in which nothing goes wrong but what a test does: for what takes hours. */
+/**
+ * A simulated region with two endpoints and no faults except those that a test injects. It suits
+ * tests that span hours of simulated time.
+ */
 import { usualLimits } from '../../src/services/replica/limits.ts';
 import { Endpoints } from './endpoints.ts';
 import { clientHosts } from './faults.ts';
@@ -28,7 +31,7 @@ export interface Calm {
   readonly seconds: (count: number) => Promise<void>;
 }
 
-/** Time passes as long as the work waits for it. */
+/** Runs `work` in a new region, and advances simulated time until it completes. */
 export async function inCalmRegion<T>(
   work: (calm: Calm) => Promise<T>,
   limitUs = usualLimitUs,
@@ -57,7 +60,7 @@ export async function inCalmRegion<T>(
     let isOver = false;
     void Promise.allSettled([done]).then(() => (isOver = true));
     await region.events.until(limitUs, () => isOver || endpoints.wrong !== undefined);
-    const wrong = region.wrong ?? endpoints.wrong ?? (isOver ? undefined : 'the work does not end');
+    const wrong = region.wrong ?? endpoints.wrong ?? (isOver ? undefined : 'the test does not finish within its simulated time limit');
     if (wrong !== undefined) throw new Error(wrong);
     return await done;
   } finally {

@@ -24,7 +24,7 @@ import { SimulatedRegion } from './simulatedRegion.ts';
 const burstSeconds = 300;
 const partitionUnits = { read: 3_000, write: 1_000 };
 const tokenLifetimeSeconds = 4;
-/** `RestartBudget`: this many restarts may begin with a full bucket. */
+/** The spec's `RestartBudget`: the number of restarts that may begin with a full bucket. */
 const restartBudget = 1;
 /** Clocks are read in whole milliseconds. */
 const roundingUs = 3_000;
@@ -34,19 +34,22 @@ interface Load {
   readonly units: number;
   /** Item sizes in KB. */
   readonly sizes: readonly number[];
-  readonly restUs: number;
-  readonly forUs: number;
-  /** How often a node that grants tokens is restarted meanwhile. */
+  readonly meanPauseUs: number;
+  readonly durationUs: number;
+  /** How many times a token server is restarted during the load. */
   readonly restarts: number;
-  /** At least this many units must be served: half of what the bounds allow, if more is asked for. */
+  /**
+   * The minimum number of units that must be served: half of what the bounds allow, if demand
+   * exceeds that.
+   */
   readonly servedMin: Partial<Record<Kind, number>>;
 }
 
 const exhaustsTable = {
   units: 1,
   sizes: [1, 3, 9],
-  restUs: 15_000,
-  forUs: 3_000_000,
+  meanPauseUs: 15_000,
+  durationUs: 3_000_000,
   restarts: 0,
   servedMin: { read: 150, write: 150 },
 };
@@ -54,14 +57,14 @@ const exceedsPartition = {
   ...exhaustsTable,
   units: 600,
   sizes: [1, 60, 200],
-  restUs: 80_000,
+  meanPauseUs: 80_000,
   servedMin: { write: 2_000 },
 };
 const loads: readonly Load[] = [
   exhaustsTable,
   exceedsPartition,
   // An endpoint avoids a failed server for five seconds, and must not run out of servers.
-  { ...exhaustsTable, forUs: 4_000_000, restarts: 2, servedMin: {} },
+  { ...exhaustsTable, durationUs: 4_000_000, restarts: 2, servedMin: {} },
   exceedsPartition,
 ];
 
@@ -75,7 +78,7 @@ interface Request {
   readonly operation: string;
   readonly body: object;
   readonly kind: Kind;
-  /** Capacity units, if it is served. */
+  /** The cost in capacity units, if the request is served. */
   readonly cost: (response: Readonly<Record<string, unknown>>) => number;
 }
 
@@ -90,7 +93,7 @@ export interface CapacityResult {
   readonly failure: string | undefined;
   readonly served: number;
   readonly throttled: number;
-  /** How often an endpoint was answered by another token server than before. */
+  /** How many times an endpoint got its tokens from a different server than before. */
   readonly serverChanges: number;
 }
 
@@ -174,7 +177,7 @@ function drawRequest(random: SeededRandom, { sizes }: Load): Request {
   return random.pick(requests)();
 }
 
-/** Returns a function that tells how many units the endpoint has paid so far, net of refunds. */
+/** Returns a function that reports how many units the endpoint has paid so far, net of refunds. */
 function watchPayments(tolls: Tolls): () => number {
   let paid = 0;
   const take = tolls.take.bind(tolls);
@@ -196,16 +199,16 @@ function watchPayments(tolls: Tolls): () => number {
   return () => paid;
 }
 
-/** What the endpoints hear from the token servers. */
+/** Records and checks the grants that the endpoints receive from the token servers. */
 class Grants {
-  /** Units granted so far, by the host of the endpoint. */
+  /** The units granted so far, by endpoint host. */
   readonly units = new Map<string, number>();
-  /** The node that answered last. */
+  /** The token server that responded last. */
   server: string | undefined;
   serverChanges = 0;
   failure: string | undefined;
-  /** By host and bucket: the last answer, and when it was asked for. */
-  readonly #last = new Map<string, { answer: TokensAnswer; askedUs: number }>();
+  /** The last response for each host and bucket, and the time of its request. */
+  readonly #last = new Map<string, { answer: TokensAnswer; requestedUs: number }>();
   readonly #region: SimulatedRegion;
   readonly #rate: number;
 
@@ -217,26 +220,26 @@ class Grants {
       const made = clientOn(host, ...rest);
       const askNode = made.client.askNode.bind(made.client);
       made.client.askNode = async (node, key, timeoutMs) => {
-        const askedUs = region.events.nowUs;
+        const requestedUs = region.events.nowUs;
         const text = await askNode(node, key, timeoutMs);
         const [asked, answer] = [askedIn(key), readTokens(text ?? null)];
         if (asked === undefined || answer === undefined) return text;
         this.server = node;
         this.units.set(host, (this.units.get(host) ?? 0) + answer.tokens / 1_000);
-        this.#check(`${asked.bucket} as ${host} sees it`, answer, askedUs);
+        this.#check(`${asked.bucket} as ${host} sees it`, answer, requestedUs);
         return text;
       };
       return made;
     };
   }
 
-  #check(bucket: string, answer: TokensAnswer, askedUs: number): void {
+  #check(bucket: string, answer: TokensAnswer, requestedUs: number): void {
     const last = this.#last.get(bucket);
-    this.#last.set(bucket, { answer, askedUs });
+    this.#last.set(bucket, { answer, requestedUs });
     let allowed = this.#rate * burstSeconds;
     if (last !== undefined) {
       if (last.answer.run !== answer.run) this.serverChanges += 1;
-      const seconds = (this.#region.events.nowUs - last.askedUs + roundingUs) / 1e6;
+      const seconds = (this.#region.events.nowUs - last.requestedUs + roundingUs) / 1e6;
       allowed = Math.min(allowed, last.answer.left! / 1_000 + this.#rate * seconds);
     }
     const held = (answer.left! + answer.tokens) / 1_000;
@@ -246,8 +249,8 @@ class Grants {
 }
 
 /**
- * The greatest excess of a window over `rate`. A request counts only if it began and ended within
- * the window, because its client does not see when it was admitted.
+ * The most units by which any window of time exceeded `rate`. A request counts only if it started
+ * and finished within the window, because its client cannot see when it was admitted.
  */
 function greatestExcess(served: readonly Served[], rate: number): number {
   const byEnd = served.toSorted((a, b) => a.untilUs - b.untilUs);
@@ -271,7 +274,7 @@ function violatedBound(
     const served = all.filter((each) => each.kind === kind);
     const total = served.reduce((sum, each) => sum + each.units, 0);
     if (total < (servedMin[kind] ?? 0)) return `only ${total} ${kind} units were served`;
-    // The specs know a request's cost in advance. An endpoint pays the rest of it afterwards.
+    // The specs know a request's cost in advance, whereas an endpoint pays part of it afterwards.
     const debt = endpointCount * Math.max(0, ...served.map((each) => each.units));
     const ceiling = partitions * partitionUnits[kind];
     const seconds = (1 + Math.min(restarts, restartBudget)) * burstSeconds + tokenLifetimeSeconds;
@@ -315,24 +318,24 @@ export async function overloadTable(seed: number, isEnforced = true): Promise<Ca
       else if (throttlings.includes(error)) throttled += 1;
       else if (error !== 'TransactionConflict') endpoints.expect(operation, error, json);
       const payment = paid() - paidBefore;
-      // What reached a partition and met a transaction there is paid for too.
+      // A write that reached a partition and conflicted with a transaction is also charged.
       const isExact = error === undefined && ofTable(json['UnprocessedItems']).length === 0;
       if (isEnforced && (payment < units || (isExact && payment > units)))
         endpoints.fail(
           `${operation} (${error ?? 'served'}) costs ${units} units, but the table paid ${payment}`,
         );
-      // It may still owe for one request of each kind.
+      // The endpoint may still be in debt for one request of each kind.
       largest[kind] = Math.max(largest[kind], payment);
       const allowed = (granted.get(host) ?? 0) + largest.read + largest.write;
       if (isEnforced && paid() > allowed)
         endpoints.fail(`${host} has spent ${paid()} units, but was granted ${granted.get(host)}`);
-      await endpoints.wait(random.around(load.restUs));
+      await endpoints.wait(random.around(load.meanPauseUs));
     }
   };
 
   const restartServers = async (): Promise<void> => {
     for (let left = load.restarts; left > 0; left -= 1) {
-      await endpoints.wait(load.forUs / (load.restarts + 1));
+      await endpoints.wait(load.durationUs / (load.restarts + 1));
       const { server } = grants;
       if (server === undefined) continue;
       region.kill(server);
@@ -350,7 +353,7 @@ export async function overloadTable(seed: number, isEnforced = true): Promise<Ca
       await endpoints.insist('CreateTable', tableOf(load), { already: 'ResourceInUse' });
       const { tables, items } = endpoints.all[0]!.context;
       partitions = items.groupsOf((await tables.findMade(TableName))!.id).length;
-      const endUs = events.nowUs + load.forUs;
+      const endUs = events.nowUs + load.durationUs;
       endpoints.run(restartServers);
       await Promise.all(endpoints.all.map((endpoint) => keepAsking(endpoint, endUs)));
     });

@@ -1,6 +1,6 @@
 /**
- * A control plane in a simulated world: the part of it that changes anything. It heals groups, and makes
- * those that tables have for themselves.
+ * The active parts of a control plane, in a simulation. It replaces failed members of groups, and
+ * creates and splits the dedicated groups of tables.
  */
 import type { Logger } from 'pino';
 import { ArchiveMarker } from '../../src/services/control/archiveMarker.ts';
@@ -25,18 +25,18 @@ export interface ControlPlaneOptions {
   readonly region: RegionConfig;
   readonly wire: Wire;
   readonly pages: Pages;
-  /** When a node that is silent has failed; undefined: as usual. */
+  /** The time after which a silent node counts as failed. Undefined selects the default. */
   readonly failedMs: number | undefined;
-  readonly say: (what: string) => void;
+  readonly log: (what: string) => void;
 }
 
 export class ControlPlane {
   readonly life: ProcessLife;
   readonly #o: ControlPlaneOptions;
   readonly #logger: Logger;
-  /** So many groups have split for it. */
+  /** The number of splits that `split` has completed. */
   splits = 0;
-  /** There once it looks for groups that are due. */
+  /** Set by `beginSplitting`. */
   splitting: Splitting | undefined;
   #placing: Placing | undefined;
   #items: ItemClient | undefined;
@@ -46,7 +46,7 @@ export class ControlPlane {
     this.life = life;
     this.#o = o;
     const tell = (level: string) => (about: unknown, what?: string) =>
-      o.say(`control (${level}): ${what ?? ''} ${JSON.stringify(about)}`);
+      o.log(`control (${level}): ${what ?? ''} ${JSON.stringify(about)}`);
     const logger = { info: tell('info'), warn: tell('warn'), error: tell('error') };
     this.#logger = logger as unknown as Logger;
     const { region, wire, failedMs } = o;
@@ -58,12 +58,12 @@ export class ControlPlane {
     });
   }
 
-  /** The groups that tables have for themselves. */
+  /** The dedicated groups of tables. */
   get placed(): readonly GroupConfig[] {
     return this.#placing?.groups ?? none;
   }
 
-  /** There once it places. */
+  /** Available after `place` has been called. */
   get splitter(): Splitter {
     return this.#splitter!;
   }
@@ -72,7 +72,7 @@ export class ControlPlane {
     return this.#placing !== undefined;
   }
 
-  /** From now on tables have groups for themselves. */
+  /** Starts the placement service, so that tables get dedicated groups. */
   place(): void {
     const { region, wire, pages } = this.#o;
     const { clock } = this.life;
@@ -98,7 +98,7 @@ export class ControlPlane {
     });
   }
 
-  /** From now on it publishes the archive's completeness marks. */
+  /** Starts publishing the archive's completeness marks. */
   beginMarking(store: ObjectStore): ArchiveMarker {
     const { region, wire, pages } = this.#o;
     const { clock, wallMs } = this.life;
@@ -114,7 +114,10 @@ export class ControlPlane {
     });
   }
 
-  /** From now on it looks for groups that are due, as a real one does. */
+  /**
+   * Starts splitting groups automatically when they reach the threshold, as a real control plane
+   * does.
+   */
   beginSplitting(enough: number): Splitter {
     const [items, splitter] = [this.#items!, this.#splitter!];
     this.splitting = new Splitting({
@@ -127,7 +130,10 @@ export class ControlPlane {
     return splitter;
   }
 
-  /** As a real one does every few seconds; false: a split that was begun may be open still. */
+  /**
+   * Completes the table's unfinished splits, as a real control plane does every few seconds.
+   * Returns false if one may still be unfinished.
+   */
   async endSplits(table: string): Promise<boolean> {
     const end = async (): Promise<boolean> => {
       const items = this.#items!;
@@ -139,18 +145,21 @@ export class ControlPlane {
     return end().catch(() => false);
   }
 
-  /** The group of a table that has a place splits there; false: it does not, or nobody knows. */
+  /**
+   * Splits the table's group that owns the key hash `at`. Returns false if the split was refused or
+   * its outcome is unknown.
+   */
   async split(table: string, at: string): Promise<boolean> {
     try {
       const done = await this.#splitter!.split(table, at);
       this.splits += 1;
-      this.#o.say(`group ${done.group} has split at ${at}: ${done.child}`);
+      this.#o.log(`group ${done.group} has split at ${at}: ${done.child}`);
       return true;
     } catch (error) {
       if (!(error instanceof Error)) throw error;
       const isUsual = [SplitRefused, Unavailable, OutcomeUnknown].some((c) => error instanceof c);
       if (!isUsual && !error.message.includes('the split may still happen')) throw error;
-      this.#o.say(`no split at ${at}: ${error.message}`);
+      this.#o.log(`no split at ${at}: ${error.message}`);
       return false;
     }
   }

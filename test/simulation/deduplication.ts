@@ -1,15 +1,19 @@
 /**
- * `SlotOf` of Replication: a replica recognizes a retry exactly if the write is in its log,
- * which for the child of a split begins with its parent's. A wrong
- * table of tokens does harm only if that replica leads when that retry arrives, which is rare.
+ * Checks each replica's deduplication table against `SlotOf` of the Replication spec: a replica
+ * recognizes a retry exactly if the write is in its log. For the child of a split, that log starts
+ * with its parent's. The table is checked directly because an error in it is otherwise visible only
+ * if that replica leads when that retry arrives, which is rare.
  */
 import type { Command } from '../../src/protocol/replication/commandLog.ts';
 import type { Replica } from '../../src/services/replica/replica.ts';
 
-/** How many of the last slots and proposals are checked. */
+/** How many of the most recent slots and proposals are checked. */
 export const recentWritesMax = 300;
 
-/** `chosenAt` reads the group's whole log. `proposed` has the tokens that its leaders took recently. */
+/**
+ * Returns the first error in the replica's table. `chosenAt` reads the group's whole log, and
+ * `proposed` lists the idempotency tokens that its leaders accepted recently.
+ */
 export function wrongToken(
   { lasting: state, calls: { tokens } }: Replica,
   chosenAt: (slot: number) => Command | undefined,

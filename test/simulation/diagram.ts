@@ -1,6 +1,6 @@
 /**
- * The space-time diagram of a failure, as one HTML file that needs nothing else: a line for each
- * machine, time from top to bottom, every frame an arrow, with what it says when it is pointed at.
+ * Renders the space-time diagram of a failure as a self-contained HTML file. Each machine is a
+ * vertical line, time runs downwards, and each frame is an arrow whose tooltip shows its content.
  */
 import { contentOf, readMessage } from '../../src/services/replica/messageCodec.ts';
 import { readRequest, readResponse } from '../../src/services/requests/requestCodec.ts';
@@ -10,7 +10,7 @@ export interface Flight {
   readonly from: string;
   readonly to: string;
   readonly sentUs: number;
-  readonly cameUs: number;
+  readonly arrivedUs: number;
   readonly frame: Buffer;
 }
 
@@ -24,7 +24,7 @@ export interface DiagramOptions {
   readonly command: string;
   readonly flights: readonly Flight[];
   readonly said: readonly Said[];
-  /** When it failed: what led there is drawn. */
+  /** The time of the failure. The diagram shows the frames that led up to it. */
   readonly failedUs: number;
 }
 
@@ -39,11 +39,11 @@ const textLengthMax = 500;
 const escaped = (text: string): string =>
   text.replace(/[&<>"]/g, (each) => `&#${each.charCodeAt(0)};`);
 
-/** Whatever the frame is, in JSON; a frame of another form is shown by its length. */
+/** Decodes a frame as JSON text. A frame in an unknown format is described by its length. */
 export function contentText(frame: Buffer): string {
   const readers = [
     (from: ByteReader): unknown => {
-      if (contentOf(from) !== 'messages') throw new Error('not these');
+      if (contentOf(from) !== 'messages') throw new Error('not a frame of messages');
       return readMessage(from);
     },
     readRequest,
@@ -59,7 +59,7 @@ export function contentText(frame: Buffer): string {
         .join('\n')
         .slice(0, textLengthMax);
     } catch {
-      // It is of another kind.
+      // The frame has another format, so try the next reader.
     }
   }
   return `${frame.length} bytes`;
@@ -78,16 +78,16 @@ export function diagramHtml(o: DiagramOptions): string {
       `<line x1="${x(host)}" x2="${x(host)}" y1="${top}" y2="${top + height}" stroke="#bbb"/>` +
       `<text x="${x(host)}" y="${top - 20}" text-anchor="middle" font-weight="bold">${host}</text>`,
   );
-  const arrows = flights.map(({ from, to, sentUs, cameUs, frame }) => {
-    const way = `x1="${x(from)}" y1="${y(sentUs)}" x2="${x(to)}" y2="${y(cameUs)}"`;
-    const about = `${from} to ${to}, ${sentUs} to ${cameUs} µs\n${contentText(frame)}`;
+  const arrows = flights.map(({ from, to, sentUs, arrivedUs, frame }) => {
+    const way = `x1="${x(from)}" y1="${y(sentUs)}" x2="${x(to)}" y2="${y(arrivedUs)}"`;
+    const about = `${from} to ${to}, ${sentUs} to ${arrivedUs} µs\n${contentText(frame)}`;
     return `<line ${way} class="f" marker-end="url(#a)"><title>${escaped(about)}</title></line>`;
   });
   let lowest = 0;
   const said = o.said
     .filter(({ atUs }) => atUs >= fromUs && atUs <= untilUs)
     .map(({ atUs, what }) => {
-      // What happened at once stands below one another.
+      // Log lines that are close in time are stacked so that they do not overlap.
       lowest = Math.max(lowest + textHeight, y(atUs));
       const place = `x="${left + lanes.length * laneWidth}" y="${lowest}"`;
       return `<text ${place}>${(atUs / 1e6).toFixed(4)} ${escaped(what)}</text>`;

@@ -1,8 +1,9 @@
 /**
- * A disk in memory that knows what is durable: every write not yet synced may, at a crash, be there
- * whole, in part (any of its sectors) or not at all, in any order; so may every name made, renamed
- * or removed since the folder was synced. What must hold: what was synced is never lost, and nothing
- * appears that was never written.
+ * An in-memory disk that tracks what is durable. After a crash, each unsynced write may be present
+ * in full, in part (any subset of its sectors) or not at all, in any order. The same applies to
+ * each file creation, rename and removal since the folder was last synced.
+ *
+ * Invariant: Synced data is never lost, and no data appears that was never written.
  */
 import type { Disk, DiskFile } from '../../src/world/disk.ts';
 
@@ -14,37 +15,43 @@ interface Written {
 }
 
 interface Content {
-  /** What the page cache shows. */
+  /** The content as seen through the page cache. */
   cached: Buffer;
-  /** What is on the platter. */
+  /** The content on stable storage. */
   durable: Buffer;
-  /** Since the last sync, cut at sectors. */
+  /** The writes since the last sync, split at sector boundaries. */
   pending: Written[];
 }
 
 export interface SimulatedFile extends DiskFile {
-  /** A sync that takes its time: what was written by now is durable once the given is called. */
+  /**
+   * Starts a sync that takes time. Everything written so far becomes durable when the returned
+   * function is called.
+   */
   syncing(): () => void;
 }
 
-/** Names that change together: what each means afterwards; undefined: nothing. */
+/**
+ * An atomic change of directory entries. It maps each name to its new content, or to undefined if
+ * the name is removed.
+ */
 type NameChange = ReadonlyMap<string, Content | undefined>;
 
-/** Called before every operation that a crash may come before; it may throw. */
+/** Called before every operation that is a possible crash point. It may throw. */
 export type Hook = (operation: string) => void;
 
 const failure = (code: string, name: string): Error =>
   Object.assign(new Error(`${code}: ${name}`), { code });
 
 export class SimulatedDisk implements Disk {
-  /** As the page cache shows the folder. */
+  /** The folder as seen through the page cache. */
   readonly files = new Map<string, Content>();
   hook: Hook = () => undefined;
-  /** How many bytes a write takes of those it is given. */
+  /** How many of the requested bytes a write accepts. Replace it to simulate short writes. */
   taken: (length: number) => number = (length) => length;
-  /** An fsync does nothing, and says it has. */
+  /** If set, an fsync reports success without making anything durable. */
   forgets = false;
-  /** An fsync fails, and leaves what it did not write in the page cache, as if it had. */
+  /** If set, an fsync fails, but its unwritten data stays in the page cache and is marked clean. */
   lies = false;
   #durableNames = new Map<string, Content>();
   #namesPending: NameChange[] = [];
@@ -97,7 +104,9 @@ export class SimulatedDisk implements Disk {
     };
   }
 
-  /** All processes are gone: the page cache stays, their locks do not. */
+  /**
+   * Simulates the death of all processes. The page cache survives, but their locks are released.
+   */
   killed(): this {
     this.#locks.clear();
     this.hook = () => undefined;
@@ -123,7 +132,7 @@ export class SimulatedDisk implements Disk {
       return () => {
         const synced = content.pending.filter((sector) => asked.has(sector));
         for (const sector of synced) content.durable = placed(content.durable, sector);
-        // Another one may have ended first.
+        // A later sync may have completed first.
         const longest = Math.max(length, content.durable.length);
         content.durable = ofLength(content.durable, Math.min(longest, content.cached.length));
         content.pending = content.pending.filter((sector) => !asked.has(sector));
@@ -150,14 +159,17 @@ export class SimulatedDisk implements Disk {
     };
   }
 
-  /** Another disk with all that this one shows. */
+  /** Returns a new disk on which the currently visible content is durable. */
   copy(): SimulatedDisk {
     const copy = new SimulatedDisk();
     for (const [name, { cached }] of this.files) copy.#keep(name, Buffer.from(cached));
     return copy;
   }
 
-  /** The disk after a crash: `survives` decides for each change of names and each sector. */
+  /**
+   * Returns the disk as it is after a crash. `survives` decides the fate of each pending name
+   * change and sector.
+   */
   crashed(survives: (what: 'name' | 'sector') => boolean): SimulatedDisk {
     const after = new SimulatedDisk();
     const names = new Map(this.#durableNames);
@@ -179,7 +191,7 @@ export class SimulatedDisk implements Disk {
     this.#durableNames.set(name, content);
   }
 
-  /** In an order that is the same each time. */
+  /** Returns the files with unsynced writes, in a deterministic order. */
   #uncertainContents(): Content[] {
     const contents = new Set<Content>();
     for (const content of this.#durableNames.values()) contents.add(content);
@@ -189,7 +201,7 @@ export class SimulatedDisk implements Disk {
     return [...contents].filter(({ pending }) => pending.length > 0);
   }
 
-  /** How many choices a crash now has. */
+  /** The number of pending changes, each of which may or may not survive a crash now. */
   get uncertain(): number {
     const unsynced = this.#uncertainContents();
     return unsynced.reduce((sum, { pending }) => sum + pending.length, this.#namesPending.length);
@@ -203,10 +215,13 @@ function rename(names: Map<string, Content>, change: NameChange): void {
   }
 }
 
-/** Those that have room behind what is theirs; nobody else writes there. */
+/** Buffers that were allocated with spare capacity, which only their own file uses. */
 const roomy = new WeakSet<ArrayBufferLike>();
 
-/** In place where there is room: a log that grows is not copied with every record. */
+/**
+ * Applies a write in place if there is spare capacity, so that a growing log is not copied for
+ * every record.
+ */
 function placed(content: Buffer, { position, bytes }: Written): Buffer {
   const written = ofLength(content, Math.max(content.length, position + bytes.length));
   written.set(bytes, position);

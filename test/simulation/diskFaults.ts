@@ -1,6 +1,6 @@
 /**
- * What goes wrong with the disks of a simulated region. Those that lose what was synced befall one
- * machine at a time, and only where an operator might as well have wiped it: see `mayHarm`.
+ * Disk faults for a simulated region. Faults that lose synced data hit one machine at a time, and
+ * only when an operator could safely have wiped that machine: see `SimulatedRegion.mayHarm`.
  */
 import { segmentHeaderBytes } from '../../src/storage/log/segment.ts';
 import type { Deed } from './faults.ts';
@@ -8,20 +8,26 @@ import type { SeededRandom } from './seededRandom.ts';
 import type { Machine } from './machine.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';
 
-/** Stops a machine, does something to its disk, and starts it again in the end. */
+/**
+ * Kills a node and damages its disk. Returns a function that restarts the node, or undefined if
+ * damage is not allowed now.
+ */
 function harm(
   region: SimulatedRegion,
   node: string,
   act: (machine: Machine) => void,
 ): (() => void) | undefined {
   if (!region.mayHarm(node)) return undefined;
-  region.say(`${node}: its disk is harmed`);
+  region.say(`${node}: its disk is damaged`);
   region.kill(node);
   act(region.machine(node));
   return () => region.start(node);
 }
 
-/** `low` leaves only the node's reserve; on a `full` disk every write fails. Returns what frees the space again. */
+/**
+ * `low` leaves only the node's reserve, and on a `full` disk every write fails. Returns a function
+ * that frees the space.
+ */
 export function fillDisk(region: SimulatedRegion, node: string, level: 'low' | 'full'): () => void {
   const { state } = region.machine(node);
   const field = level === 'low' ? 'isLow' : 'full';
@@ -32,8 +38,8 @@ export function fillDisk(region: SimulatedRegion, node: string, level: 'low' | '
 }
 
 /**
- * LevelDB holds writes back while it compacts. The item stores of every second node do so for much of
- * the time, so that reads, splits, copies and crashes meet a commit under way.
+ * LevelDB stalls writes while it compacts. This makes the item store of every second node stall
+ * much of the time, so that reads, splits, copies and crashes overlap with a commit in progress.
  */
 export function stallItemStores({ machines, times }: SimulatedRegion): void {
   for (const [index, { state }] of [...machines.values()].entries())
@@ -50,7 +56,7 @@ export const flipped =
     }
   };
 
-/** Some bytes of one file, other than they were written. `ending`: of its name. */
+/** Corrupts one random non-empty file whose name ends in `ending`. */
 export function damage({ disk }: Machine, random: SeededRandom, change: Change, ending = ''): void {
   const names = [...disk.files.keys()].filter((name) => {
     return name.endsWith(ending) && disk.files.get(name)!.cached.length > 0;
@@ -62,7 +68,7 @@ export function damage({ disk }: Machine, random: SeededRandom, change: Change, 
   content.pending = [];
 }
 
-/** Where a harm begins now and shows at the next start only. */
+/** Starts damage that becomes visible only at the node's next start. */
 function laterHarm(
   region: SimulatedRegion,
   node: string,
@@ -70,7 +76,7 @@ function laterHarm(
 ): (() => void) | undefined {
   if (!region.mayHarm(node)) return undefined;
   const machine = region.machine(node);
-  region.say(`${node}: its disk forgets`);
+  region.say(`${node}: its disk ignores syncs`);
   machine.harmsLater = true;
   begin(machine);
   return () => {
@@ -82,7 +88,7 @@ function laterHarm(
 }
 
 export const diskDeeds = {
-  /** The power fails right before one of the next operations of the disk. */
+  /** The power fails just before one of the next disk operations. */
   powerOffAtIo: (region, random, node, forUs) => {
     const { state } = region.machine(node);
     state.stopsAfter = random.below(40);
@@ -116,7 +122,7 @@ export const diskDeeds = {
       state.failing = 0;
     };
   },
-  /** One sync fails, the node is started again, and later its power fails. */
+  /** One sync fails, the node restarts, and later its power fails. */
   failedSync: (region, _, node) => {
     const { state, runs } = region.machine(node);
     if (!runs || state.failsSync !== undefined) return undefined;
@@ -129,25 +135,25 @@ export const diskDeeds = {
       return failed;
     };
   },
-  /** A bit of what waits to be written is another one than it was: nothing of it may be written. */
+  /** A bit flips in a log entry that is waiting in memory. No part of that entry may be written. */
   flipMemory: (region, random, node) => {
     const machine = region.machine(node);
     const { log, runs } = machine;
     if (!runs || log === undefined) return undefined;
     const append = log.append.bind(log);
-    let flipped = false;
+    let hasFlipped = false;
     log.append = (entry) => {
       const kept = append(entry);
-      if (flipped || entry.body.length === 0) return kept;
-      flipped = machine.isFlipped = true;
+      if (hasFlipped || entry.body.length === 0) return kept;
+      hasFlipped = machine.isFlipped = true;
       entry.body[random.below(entry.body.length)]! ^= 1 << random.below(8);
       return kept;
     };
     return () => {
       log.append = append;
-      if (flipped) region.kill(node);
-      if (flipped) region.start(node);
-      return flipped;
+      if (hasFlipped) region.kill(node);
+      if (hasFlipped) region.start(node);
+      return hasFlipped;
     };
   },
   shortWrites: (region, random, node) => {
@@ -166,7 +172,7 @@ export const diskDeeds = {
   flipBits: (region, random, node) =>
     harm(region, node, (machine) => damage(machine, random, flipped(random))),
   rotItems: (region, random, node) => harm(region, node, ({ tables }) => tables.rot(random)),
-  /** The last records of the log are overwritten, with the headers that name their groups. */
+  /** The last records of the log are overwritten, including the headers that name their groups. */
   garbleTail: (region, random, node) =>
     harm(region, node, ({ disk }) => {
       const name = [...disk.files.keys()]
@@ -181,7 +187,7 @@ export const diskDeeds = {
       content.durable = Buffer.from(content.cached);
       content.pending = [];
     }),
-  /** What was written to one place is at another one, too. */
+  /** A misdirected write: a block of a file is also written at another offset. */
   misdirect: (region, random, node) =>
     harm(region, node, (machine) => {
       damage(machine, random, (bytes) => {
@@ -193,7 +199,7 @@ export const diskDeeds = {
         bytes.copyWithin(to, from, from + length);
       });
     }),
-  /** A copy of the disk of a while ago takes its place. */
+  /** The disk is replaced by an earlier copy of itself. */
   oldDisk: (region, _, node) => {
     const copy = region.machine(node).copy();
     return () => {
@@ -202,7 +208,7 @@ export const diskDeeds = {
       return end !== undefined;
     };
   },
-  /** Syncs do nothing and say they have; then the power fails. */
+  /** Syncs report success without persisting anything, and then the power fails. */
   forgetSyncs: (region, _, node) =>
     laterHarm(region, node, ({ disk }) => {
       disk.forgets = true;

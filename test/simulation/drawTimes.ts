@@ -1,19 +1,25 @@
-/** How fast, how large and how patient a simulated region is: drawn anew for every seed. */
+/**
+ * Chooses the latencies, size, timeouts and limits of a simulated region at random for each seed.
+ */
 import { usualLimits } from '../../src/services/replica/limits.ts';
 import type { Limits } from '../../src/services/replica/limits.ts';
 import type { SeededRandom } from './seededRandom.ts';
 import { hosts } from './simulatedRegion.ts';
 import type { RegionTimes } from './simulatedRegion.ts';
 
-/** With small limits a log is cut after so many writes at the latest. */
+/** With the small limits, a log is truncated after at most this many writes. */
 export const cutSlotsMost = 64;
 
-/** A region that lives for seconds cuts its logs all the same, and forgets who asked for what. */
+/**
+ * Returns small limits, so that a region that runs for only seconds still truncates its logs and
+ * evicts idempotency tokens.
+ */
 export function limitsOf(random: SeededRandom): Limits {
   return {
     cutSlots: random.pick([1, 8, cutSlotsMost]),
     cutBytes: usualLimits.cutBytes,
-    // Whose calls are older than that begin anew: few, or none would ever be taken.
+    // A call that is older than the remembered tokens must start over. That has to be rare, or no
+    // call would ever be accepted.
     tokens: random.pick([100, 300, usualLimits.tokens]),
     noteMs: 20,
     segmentBytes: random.pick([4_096, 65_536]),
@@ -27,11 +33,11 @@ export function limitsOf(random: SeededRandom): Limits {
 
 export function drawTimes(random: SeededRandom, fixedLeaseMs?: number): RegionTimes {
   const driftShare = random.pick([0.01, 0.1, 0.3]);
-  // Where leases are short more leaders come and go.
+  // Short leases cause more leader changes.
   const leaseMs = fixedLeaseMs ?? random.pick([300, 300, 1_000, 2_000]);
   const farUs = random.pick([0, 0, 0, 200_000]);
-  // As far apart as they may be more often than not: that is where leases are told too long. Half of the
-  // drift is for a clock that stood still for less than its node notices.
+  // Most clocks run at an extreme of the allowed drift, where a miscounted lease shows. Half of the
+  // drift is reserved for a clock pause that is too short for its node to detect.
   const rateOf = (): number =>
     1 + random.pick([-0.5, 0.5, random.share() - 0.5]) * driftShare * 0.45;
   const network = {
@@ -40,8 +46,8 @@ export function drawTimes(random: SeededRandom, fixedLeaseMs?: number): RegionTi
     lost: random.pick([0, 0, 0.001, 0.02]),
     farUs,
   };
-  // From afar nobody looks alive for a third of a second, nor where answers are that late all the time: members would
-  // be replaced without end.
+  // With a distant control plane or high jitter, a short failure timeout would make every node look
+  // dead, and members would be replaced forever. Such regions use the default timeout.
   const isUneven = network.jitterUs > (network.lost > 0.01 ? 1_000 : 10_000);
   const isLate = farUs > 0 || (leaseMs < 1_000 && isUneven);
   return {
@@ -53,7 +59,7 @@ export function drawTimes(random: SeededRandom, fixedLeaseMs?: number): RegionTi
     objects: { answerUs: random.between(1, 100) * 1_000, failing: random.pick([0, 0.05, 0.5]) },
     groups: random.between(1, 2),
     limits: random.chance(0.4) ? usualLimits : limitsOf(random),
-    // Two control planes may be at work at once.
+    // Two control planes may run at once.
     healers: Array.from({ length: random.pick([1, 2]) }, () => {
       const soonMs = random.pick([undefined, 1.2 * leaseMs, 1.2 * leaseMs]);
       return { failedMs: isLate ? undefined : soonMs };
@@ -64,7 +70,10 @@ export function drawTimes(random: SeededRandom, fixedLeaseMs?: number): RegionTi
   };
 }
 
-/** A region that completes many splits and elections in a few seconds. Its syncs keep each entry in flight for a while. */
+/**
+ * Settings for a region that completes many splits and elections in a few seconds. Its syncs are
+ * slow enough to keep each entry in flight for a while.
+ */
 export function drawBriskTimes(random: SeededRandom): RegionTimes {
   return {
     ...drawTimes(random, 500),

@@ -1,10 +1,13 @@
 /**
- * What one group of a simulated region is sure to keep, as an observer of all its disks sees it:
+ * Checks the durability of one group of a simulated region by observing all of its disks. It covers
  * `DurableInv` and `AcknowledgedInv` of specs/replication, `NeededInv` and `TwoZonesInv` of
- * specs/membership, and what the specs' `Restart` does.
- * What must hold: what was chosen is on the disks of a quorum, in two zones; no write is chosen
- * twice; a replica that comes back has all that was durable when its process ended, and knows as much to
- * be chosen as its fellow members have dropped.
+ * specs/membership, and the specs' `Restart` action.
+ *
+ * Invariants:
+ * - A chosen entry is on the disks of a quorum, in at least two zones.
+ * - No write is chosen twice.
+ * - A restarted replica has everything that was durable when its process ended, and its commit
+ *   index covers every slot that the other members have truncated.
  */
 import type { State } from '../../src/protocol/membership/state.ts';
 import { spread } from '../../src/protocol/membership/zones.ts';
@@ -24,17 +27,27 @@ function isOne(a: Image, b: Image): boolean {
   return true;
 }
 
-/** Each write that had begun may have come to the disk, or not; undefined: none of that leaves what is there. */
+/**
+ * Each write in progress at a crash may or may not have reached the disk. Returns the possible disk
+ * image of `before` that matches `after`, or undefined if there is none.
+ */
 function leftBy(before: State, after: State): Image | undefined {
   const last = before.unsynced.toReversed().map(({ was }) => was);
-  // A child that waited for its parent may take a step in the turn in which it begins.
+  // The child of a split that waited for its parent may take a step in the same event in which it
+  // starts.
   return [image(before), ...last].find((each) => isOne(each, durable(after)));
 }
 
-/** Told what the spec's `Crash` has left of a replica, and what it came back as; gives what is wrong with that. */
+/**
+ * Receives a replica's state after the spec's `Crash` and its state after the restart. Returns a
+ * failure if the spec does not allow that restart.
+ */
 export type Restarted = (crashed: State, after: State) => string | undefined;
 
-/** `kept` is the spec's: nobody sees how far it has come, but it is no less than `needed`. */
+/**
+ * Reconstructs the state after the spec's `Crash`. The spec's variable `kept` cannot be observed,
+ * but it is at least `needed`.
+ */
 function crashed(before: State, after: State, needed: number): State {
   const left = leftBy(before, after);
   const { promised, logBallot, log } = left === undefined ? durable(before) : after;
@@ -46,19 +59,19 @@ function crashed(before: State, after: State, needed: number): State {
   return { ...after, promised, logBallot, log, epoch, group, opened, commit, grants: [] };
 }
 
-/** It has taken no step since it began. */
+/** Whether the replica has taken no step since it started. */
 const isUntouched = ({ unsynced, phase, grants }: State): boolean =>
   unsynced.length === 0 &&
   phase === 'follower' &&
   grants.every(({ ballot }) => ballot.replica === '');
 
 export class Durability {
-  /** By their names, as they were seen last: those that do not run, too. */
+  /** The last observed state of each replica, by name, including replicas that are not running. */
   readonly #replicas = new Map<string, State>();
-  /** What disks held once that have lost it since. */
+  /** The last states of replicas whose disks have since been damaged or wiped. */
   readonly #lost: State[] = [];
   readonly #calls = new Set<string>();
-  /** For the next slot. */
+  /** The members that decide the next slot. */
   #members: readonly string[];
   readonly #zoneOf: ZoneOf;
   #wasSpread = false;
@@ -72,7 +85,9 @@ export class Durability {
     this.#replicas.set(state.group.id, state);
   }
 
-  /** A process has begun, and a replica in it. `harmed`: its disk may have lost anything. */
+  /**
+   * Checks a replica that has just started. `harmed` means that its disk may have lost any data.
+   */
   began(state: State, harmed: boolean, restarted: Restarted): string | undefined {
     const { id } = state.group;
     const before = this.#replicas.get(id);
@@ -82,13 +97,14 @@ export class Durability {
       this.#lost.push(before);
       return undefined;
     }
-    // What one that waits has copied is no part of its state.
+    // The data that a replica has copied while waiting to join is not part of its state.
     const waits = before.epoch === 0 || state.epoch === 0;
     const needed = this.#droppedBy(id);
     const isJudged = !waits && isUntouched(state);
     const refused = isJudged ? restarted(crashed(before, state, needed), state) : undefined;
     if (refused !== undefined) return refused;
-    // To whom it granted a lease, and when, it has forgotten.
+    // A restarted replica has forgotten its grants, so it must assume that it has just granted a
+    // lease to an unknown ballot.
     const isBound = state.grants.some(({ ballot }) => ballot.replica === '');
     if (!isBound) return `${id} comes back as if it had granted no lease`;
     if (waits) return undefined;
@@ -106,7 +122,7 @@ export class Durability {
     return Math.max(0, ...fellows.map(({ log }) => log.base));
   }
 
-  /** Somebody knows one more slot to be chosen. */
+  /** Checks a slot that has just been observed to be chosen. */
   chosen(slot: number, command: Command): string | undefined {
     const members = this.#members;
     if (command.kind === 'reconfigure') this.#members = command.members;
@@ -123,6 +139,6 @@ export class Durability {
     this.#wasSpread ||= spread(members, this.#zoneOf);
     const isInOneZone = this.#wasSpread && new Set([...holding].map(this.#zoneOf)).size < 2;
     if (isQuorum(holding.size, members.length) && !isInOneZone) return undefined;
-    return `slot ${slot} is chosen, and durable with ${[...holding].join(', ') || 'nobody'} alone`;
+    return `slot ${slot} is chosen, but is durable only on ${[...holding].join(', ') || 'no replica'}`;
   }
 }

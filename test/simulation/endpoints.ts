@@ -1,6 +1,8 @@
 /**
- * The endpoints of a simulated region, which end at any time, and the work of the clients that ask them.
- * What must hold: once it has ended, every endpoint runs.
+ * The endpoints of a simulated region, which may be killed at any time, and the client tasks that
+ * send requests to them.
+ *
+ * Invariant: After `end` has been called and all tasks have finished, every endpoint is running.
  */
 import type { SeededRandom } from './seededRandom.ts';
 import { SimulatedEndpoint } from './simulatedEndpoint.ts';
@@ -13,15 +15,15 @@ export interface EndpointsOptions {
   readonly region: SimulatedRegion;
   readonly random: SeededRandom;
   readonly hosts: readonly string[];
-  /** Tables have groups for themselves. */
+  /** Whether tables get dedicated groups. */
   readonly places: boolean;
 }
 
 export class Endpoints {
   readonly all: readonly SimulatedEndpoint[];
-  /** Of the work that was begun, so much is not done yet. */
+  /** The number of tasks started by `run` that have not finished. */
   running = 0;
-  /** No call is begun any more. */
+  /** Once this is set, clients start no more calls. */
   isEnded = false;
   readonly #o: EndpointsOptions;
   #wrong: string | undefined;
@@ -57,7 +59,7 @@ export class Endpoints {
     return new Promise((done) => this.#o.region.events.in(us, done));
   }
 
-  /** Most of them are killed again and again, each after `lifeUs` on average. */
+  /** Repeatedly kills and restarts most of the endpoints. `lifeUs` is the mean uptime. */
   endNowAndThen(lifeUs: number): void {
     for (const endpoint of this.all)
       if (!this.#o.random.chance(0.3)) this.run(() => this.#endNowAndThen(endpoint, lifeUs));
@@ -78,7 +80,10 @@ export class Endpoints {
     return this.#o.random.pick(this.all).ask(operation, request);
   }
 
-  /** Until it is done, or was done before: `already` tells so. */
+  /**
+   * Retries a request until it succeeds, or fails with the error `already`, which means that an
+   * earlier attempt succeeded. It is sent to the endpoint `at`, or else to random ones.
+   */
   async insist(
     operation: string,
     request: object,
@@ -92,7 +97,7 @@ export class Endpoints {
     }
   }
 
-  /** Of a region with faults. */
+  /** Records a failure unless the error is one that faults are expected to cause. */
   expect(operation: string, error: string, json: Answered['json']): void {
     if (['gone', 'InternalServerError', 'ServiceUnavailable'].includes(error)) return;
     this.fail(`${operation} is answered by ${error}: ${String(json['message'])}`);

@@ -1,10 +1,11 @@
 /**
- * All that happens in a simulated world: one heap, ordered by time and by who asked first. What must
- * hold: one event at a time, with all that it set off by promises, before the next one begins; so the
- * same seed gives the same world.
+ * The event queue of a simulation: one heap, ordered by time and then by order of scheduling.
+ *
+ * Invariant: Each event runs to completion, including the promise callbacks that it triggers,
+ * before the next one starts. The same seed therefore always gives the same run.
  */
 
-/** A process to which something happens: it may be gone by then, or have no time. */
+/** The process that an event belongs to. It may have exited or be paused when the event is due. */
 interface Host {
   meets(planned: Planned): void;
 }
@@ -13,7 +14,7 @@ export class Planned {
   readonly atUs: number;
   readonly order: number;
   readonly host: Host | undefined;
-  /** Undefined: it was cancelled. */
+  /** Undefined if the event was cancelled. */
   run: (() => void) | undefined;
 
   constructor(atUs: number, order: number, run: () => void, host: Host | undefined) {
@@ -28,22 +29,28 @@ export class Planned {
   }
 }
 
-/** Runs what promises and nextTick have left to do, now: a turn of Node's own loop takes 5 times as long. */
+/**
+ * Runs pending promise and nextTick callbacks immediately. Yielding to Node's event loop would take
+ * five times as long.
+ */
 const settle = (process as unknown as { _tickCallback(): void })._tickCallback;
 
-/** Between two turns of the real loop, which others in this process need. */
+/**
+ * How many events run before the simulation yields to the real event loop, which other code in this
+ * process needs.
+ */
 const eventsOfTurn = 5_000;
 
 const isBefore = (a: Planned, b: Planned): boolean =>
   a.atUs < b.atUs || (a.atUs === b.atUs && a.order < b.order);
 
-/** Lets the world go on for a while, or until something is so. */
+/** Advances the simulation for the given time, or until the condition holds. */
 export type Until = (forUs: number, isOver?: () => boolean) => Promise<void>;
 
 export class Events {
-  /** The world whose events are running, for hooks on classes that all worlds share. */
+  /** The queue whose events are running. Hooks on classes that all simulations share use it. */
   static running: Events | undefined;
-  /** Called after each event, with all that it set off. */
+  /** Called after each event and the callbacks that it triggered. */
   after: () => void = () => undefined;
   readonly #heap: Planned[] = [];
   #nowUs = 0;
@@ -51,7 +58,7 @@ export class Events {
   #count = 0;
   #digest = 0;
 
-  /** Since the world began. */
+  /** The simulated time since the start. */
   get nowUs(): number {
     return this.#nowUs;
   }
@@ -60,12 +67,12 @@ export class Events {
     return this.#count;
   }
 
-  /** Of all that has happened, in its order. */
+  /** A hash of everything that has happened, in order. */
   get digest(): string {
     return (this.#digest >>> 0).toString(16).padStart(8, '0');
   }
 
-  /** Something happened that another run of this seed has to repeat. */
+  /** Mixes a value into the digest. Another run of the same seed must produce the same values. */
   note(what: number): void {
     this.#digest = Math.imul(this.#digest ^ what, 0x01000193) ^ (this.#digest >>> 15);
   }
@@ -77,11 +84,12 @@ export class Events {
     return planned;
   }
 
-  /** Lets the world go on until a time, or until `isOver`. */
+  /** Runs events until `endUs`, or until `isOver` returns true. */
   async until(endUs: number, isOver: () => boolean = () => false): Promise<void> {
     let over = false;
     while (!over) {
-      // Promises are settled from outside of any promise alone.
+      // Microtasks can be drained only from outside a microtask, so each batch runs in
+      // `setImmediate`.
       over = await new Promise<boolean>((done, failed) => {
         setImmediate(() => {
           try {

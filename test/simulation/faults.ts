@@ -1,6 +1,7 @@
 /**
- * What goes wrong in a simulated region, all of it drawn before it begins: so one fault can be left
- * out and the others stay. Which kinds there are, and how often, is drawn anew for every seed.
+ * The faults of a simulated region. The whole schedule is generated before the run, so that the
+ * shrinker can remove one fault without changing the others. Each seed chooses which kinds occur
+ * and how often.
  */
 import type { Replica } from '../../src/services/replica/replica.ts';
 import { diskDeeds } from './diskFaults.ts';
@@ -11,8 +12,9 @@ import { anyNode, trapTypes } from './traps.ts';
 import type { Trigger } from './traps.ts';
 
 /**
- * What a kind of fault does; gives what ends it, which gives `false` where nothing came of it after all;
- * undefined: there was nobody that it could befall. `forUs`: for how long it lasts.
+ * Injects one kind of fault, which will last for `forUs`. Returns a function that ends the fault,
+ * or undefined if the fault does not apply now. That function returns `false` if the fault turned
+ * out to have no effect.
  */
 export type Deed = (
   region: SimulatedRegion,
@@ -32,7 +34,7 @@ function cutAll(region: SimulatedRegion, ways: readonly (readonly [string, strin
   return () => heals.forEach((heal) => heal());
 }
 
-/** In both directions. */
+/** Cuts the links between `node` and each of `all`, in both directions. */
 function cutBoth(region: SimulatedRegion, node: string, all: readonly string[]): () => void {
   const ways = all.flatMap((other): [string, string][] => [
     [node, other],
@@ -42,29 +44,32 @@ function cutBoth(region: SimulatedRegion, node: string, all: readonly string[]):
 }
 
 const networkDeeds = {
-  /** From all other nodes, in both directions; clients still reach it. */
+  /** The node is cut off from the other nodes and the control plane. Clients still reach it. */
   isolate: (region, _, node) => cutBoth(region, node, others(node)),
-  /** From everybody. */
+  /** The node is cut off from all hosts, including clients. */
   unplug: (region, _, node) => cutBoth(region, node, [...others(node), ...clientHosts]),
-  /** It hears, and is not heard. */
+  /** The node receives from its peers, but cannot send to them. */
   mute: (region, _, node) =>
     cutAll(
       region,
       others(node).map((other) => [node, other] as const),
     ),
-  /** It is heard, and hears nothing. */
+  /** The node sends to its peers, but receives nothing from them. */
   deafen: (region, _, node) =>
     cutAll(
       region,
       others(node).map((other) => [other, node] as const),
     ),
-  /** The control plane takes it for dead, and replaces it while it lives, and maybe leads. */
+  /**
+   * The node is cut off from the control plane, which replaces it while it is alive and possibly
+   * the leader.
+   */
   unseen: (region, _, node) => cutBoth(region, node, ['control']),
-  /** Two nodes do not reach each other; both reach the others. */
+  /** The node is cut off from one other host, and both still reach the rest. */
   part: (region, random, node) => cutBoth(region, node, [random.pick(others(node))]),
   /**
-   * The others lose it one after the other, and find it again so. The last of them may have been started
-   * since: what it was granted by them ends at other times.
+   * The node loses its peers one after the other, and regains them in the same way. The last peer
+   * may restart in between, so the leases that the peers granted expire at different times.
    */
   fade: (region, random, node, forUs) => {
     const all = storageNodes.filter((other) => other !== node);
@@ -85,15 +90,18 @@ const networkDeeds = {
       for (const heal of heals.splice(0)) heal();
     };
   },
-  /** Its links break, and are made anew. */
+  /** The node's connections are reset. */
   reset: ({ network }, _, node) => (network.reset(node) ? (): void => undefined : undefined),
-  /** No answer reaches the clients. */
+  /** The node's responses do not reach the clients. */
   silence: (region, _, node) =>
     cutAll(
       region,
       clientHosts.map((client) => [node, client] as const),
     ),
-  /** Some of its responses are lost with their connection, after the request has taken effect. */
+  /**
+   * Some of the node's responses are lost with their connection, after the request has taken
+   * effect.
+   */
   dropReplies: ({ network }, random, node) => {
     if (network.interceptor !== undefined) return undefined;
     network.interceptor = {
@@ -107,15 +115,17 @@ const networkDeeds = {
     };
     return () => (network.interceptor = undefined);
   },
-  /** What clients send it comes late: they may have stopped waiting, and it leads all the while. */
+  /**
+   * Client requests reach the node late. It remains the leader, but the clients may have timed out.
+   */
   unheard: (region, _, node) =>
     cutAll(
       region,
       clientHosts.map((client) => [client, node] as const),
     ),
   /**
-   * What a control plane asks for, so that members change, is overtaken: by what the other one asks for,
-   * or by the end of the lease of the leader that it comes to.
+   * A control plane's request to change the membership is delayed. It is overtaken either by the
+   * other control plane's request or by the expiry of the receiving leader's lease.
    */
   overtaken: (region, random) => {
     const { network, events, config } = region;
@@ -144,7 +154,7 @@ const networkDeeds = {
       return isSprung;
     };
   },
-  /** All of the network is slow, and loses much. */
+  /** The whole network has high jitter and packet loss. */
   weather: (region, random) => {
     const { network } = region;
     const jitterUs = random.pick([20_000, 200_000]);
@@ -153,7 +163,7 @@ const networkDeeds = {
       network.times = network.calm;
     };
   },
-  /** The archive takes and gives nothing. */
+  /** Every request to the archive fails. */
   noArchive: ({ objects }) => {
     objects.times = { ...objects.calm, failing: 1 };
     return () => {
@@ -162,16 +172,16 @@ const networkDeeds = {
   },
 } as const satisfies Record<string, Deed>;
 
-/** A machine is slow, or away, and its clocks say nothing of it, or too much. */
+/** Faults that pause processes or disturb their clocks. */
 const timeDeeds = {
-  /** The process gets no time; its clocks go on. */
+  /** The process is paused, while its clocks keep running. */
   stop: (region, _, node) => {
     const { life } = region.machine(node);
     if (life === undefined || life.stopped || life.ended) return undefined;
     life.stop();
     return () => life.goOn();
   },
-  /** A control plane gets no time: what it asks for afterwards was right before. */
+  /** A control plane is paused, so that it acts on stale information when it resumes. */
   stopControl: ({ controls }, random) => {
     const { life } = random.pick(controls);
     if (life.stopped) return undefined;
@@ -179,8 +189,8 @@ const timeDeeds = {
     return () => life.goOn();
   },
   /**
-   * The machine is suspended: one of its clocks stands still. It may find the other nodes later than
-   * its clients.
+   * The machine is suspended, which stops its monotonic clock. After resuming, it may reconnect to
+   * its clients before its peers.
    */
   suspend: (region, random, node) => {
     const { life, clocks } = region.machine(node);
@@ -191,7 +201,8 @@ const timeDeeds = {
     const found = random.chance(0.5) ? networkDeeds.isolate(region, random, node) : undefined;
     return () => {
       if (found !== undefined) region.events.in(random.below(perSecond), found);
-      // Until it has looked at its clocks it takes itself for what it was: it does as it renews its lease.
+      // The node may still consider itself the leader until it compares its clocks, which it does
+      // when it renews its lease.
       const lookUs = (region.config.leaseMs / 2) * perMs;
       region.events.in(lookUs, () => (region.machine(node).isTrusted = true));
       if (life.ended) return;
@@ -199,7 +210,7 @@ const timeDeeds = {
       life.goOn();
     };
   },
-  /** Somebody sets the wall clock, and sets it back. */
+  /** The wall clock jumps by up to an hour, and is corrected when the fault ends. */
   setClock: (region, random, node) => {
     const { clocks } = region.machine(node);
     const byUs = (random.chance(0.5) ? 1 : -1) * random.between(1, 3_600_000) * 1_000;
@@ -223,7 +234,7 @@ function changeLeaders(change: (replica: Replica) => unknown): Deed {
 }
 
 const leaderDeeds = {
-  /** Leaders give up their ballots, with whatever they have in flight. */
+  /** Leaders give up their ballots while entries may be in flight. */
   relinquish: changeLeaders((replica) => replica.relinquish()),
   /** Followers suspect a leader that is alive, as any failure detector may. */
   suspect: changeLeaders((replica) => replica.lasting.phase === 'follower' && replica.campaign()),
@@ -241,7 +252,7 @@ export const deeds = {
     region.kill(node);
     return () => region.start(node);
   },
-  /** The power fails, and nobody brings it back before the end. */
+  /** The power fails, and nothing restarts the node until the fault ends. */
   away: (region, _, node) => {
     const machine = region.machine(node);
     if (machine.isAway) return undefined;
@@ -252,12 +263,12 @@ export const deeds = {
       region.start(node);
     };
   },
-  /** It is asked to end, and does so in its own time. */
+  /** The node shuts down gracefully. */
   close: (region, _, node) => {
     if (!region.close(node)) return undefined;
     return () => region.start(node);
   },
-  /** Everybody's power fails; they come back one after the other. */
+  /** All nodes lose power, and restart at random times. */
   blackout: (region, random, _, forUs) => {
     for (const host of hosts) region.powerOff(host);
     for (const host of hosts) region.startIn(random.below(forUs), host);
@@ -270,54 +281,69 @@ export const deeds = {
 } as const satisfies Record<string, Deed>;
 
 export type FaultKind = keyof typeof deeds;
-/** The kinds that seeds draw from. One node at most is `away`, and the others must be asked for. */
+/**
+ * The kinds that seeds choose from. `away` is scheduled separately, for at most one node. The other
+ * excluded kinds must be requested explicitly.
+ */
 export const faultKinds = (Object.keys(deeds) as readonly FaultKind[]).filter(
   (kind) => !['away', 'dropReplies', 'garbleTail', ...Object.keys(leaderDeeds)].includes(kind),
 );
 
-/** Those that the protocols are there for: processes that come and go, and messages that do not come. */
+/** Faults that test the protocols: processes that crash or pause, and messages that are lost. */
 const lossKinds: readonly FaultKind[] = [
   ...(['powerOff', 'powerOffAtIo', 'blackout', 'kill', 'close', 'stop', 'suspend'] as const),
   ...(['isolate', 'mute', 'deafen', 'part', 'fade', 'reset', 'unseen', 'stopControl'] as const),
   ...(['unheard', 'overtaken'] as const),
 ];
 
-/** Those that the log is there for: what a disk, or the memory before it, makes of what is written. */
+/** Faults that test the log: writes that are lost or corrupted on disk or in memory. */
 const writingKinds: readonly FaultKind[] = [
   ...(['powerOff', 'powerOffAtIo', 'kill', 'blackout', 'shortWrites', 'slowDisk'] as const),
   ...(['failingDisk', 'failedSync', 'flipMemory', 'flipBits', 'misdirect', 'oldDisk'] as const),
 ];
 
 export interface Fault {
-  /** Among all that were drawn for its seed. */
+  /** The index of this fault among all faults of its seed. */
   readonly place: number;
-  /** Since the region serves. */
+  /** The start time, counted from when the region first serves. */
   readonly atUs: number;
   readonly forUs: number;
   readonly kind: FaultKind;
-  /** `leader`: whoever leads the first group then. `any`: whoever meets the trigger, or all nodes. */
+  /**
+   * A node id, or `leader` for the first group's leader at that time, or `any` for the first node
+   * that meets the trigger (all nodes, if there is no trigger).
+   */
   readonly node: string;
-  /** Of its own dice. */
+  /** The seed for the fault's own random choices. */
   readonly seed: number;
-  /** What it waits for; undefined: nothing. */
+  /** The message that the fault waits for, if any. */
   readonly trigger?: Trigger;
 }
 
-/** Between two faults; what is rare may last long enough for members to be replaced. */
+/**
+ * Mean intervals between faults, in milliseconds. Rare faults may last long enough for members to
+ * be replaced.
+ */
 const rhythms = [25, 25, 50, 100, 4_000];
-/** Where members are to be replaced meanwhile. */
+/** The intervals for runs with a long outage, which must leave time to replace members. */
 const slowRhythms = [25, 50, 250, 1_000, 4_000];
-/** Several faults within a few seconds, with time to elect a leader between them. */
+/**
+ * The intervals for brief runs: several faults within a few seconds, with time to elect a leader
+ * between them.
+ */
 const briefRhythms = [100, 250, 500];
 const lengths = [5, 50, 300, 1_500, 8_000, 30_000];
-/** Of a rhythm: many at once leave nothing that works, and short ones nothing to find. */
+/**
+ * Bounds on the mean number of concurrent faults. With too many nothing works, and with too few no
+ * bug shows.
+ */
 const [atOnceMin, atOnceMax] = [0.05, 8];
 const faultsOfSeed = 10;
-/** Now and then one lasts so many times as long as the others, and members are replaced. */
+/** Occasionally a fault lasts this many times longer than usual, so that members are replaced. */
 const muchLonger = 30;
 /**
- * What lasts for less time comes to nothing: a node that is not seen is replaced after that, and one
- * whose disk has failed is to have written again.
+ * Minimum durations, below which a fault has no effect. For example, an unseen node is replaced
+ * only after this time, and a node with a failing disk must have attempted another write.
  */
 const leastUs: Partial<Record<FaultKind, number>> = {
   dropReplies: perSecond,
@@ -329,13 +355,13 @@ const leastUs: Partial<Record<FaultKind, number>> = {
   flipMemory: perSecond,
 };
 
-/** `untilUs`: nothing is drawn from then on. */
+/** A fault schedule. No fault starts at or after `untilUs`. */
 export interface Faults {
   readonly all: readonly Fault[];
   readonly untilUs: number;
 }
 
-/** What the faults of a seed may wait for. */
+/** Chooses the messages that this seed's faults may wait for. */
 function drawTriggers(random: SeededRandom): readonly Trigger[] {
   if (random.chance(0.6)) return [];
   return Array.from({ length: random.between(1, 3) }, () => {
@@ -346,9 +372,12 @@ function drawTriggers(random: SeededRandom): readonly Trigger[] {
 
 interface Rhythm {
   readonly everyMs: number;
-  /** Of most faults. */
+  /** The mean duration of most faults. */
   readonly lastsMs: number;
-  /** From the start: a region is young for a moment only. */
+  /**
+   * When the faults start. This is often at once, because a region's initial state lasts only
+   * briefly.
+   */
   readonly fromUs: number;
   readonly untilUs: number;
 }
@@ -364,7 +393,10 @@ function drawRhythm(random: SeededRandom, among: readonly number[], lastsUs?: nu
   return { everyMs, lastsMs: random.pick(fitting), fromUs, untilUs };
 }
 
-/** One that is away for most of the time, so that others take its place and meet the faults instead. */
+/**
+ * Makes one node unavailable for most of the run, so that its replacements are exposed to the other
+ * faults.
+ */
 function drawAbsence(random: SeededRandom, { untilUs }: Rhythm): Fault {
   const kind = random.pick(['away', 'away', 'isolate', 'unseen'] as const);
   const forUs = Math.round((0.5 + random.share() / 2) * untilUs);
@@ -377,7 +409,10 @@ function drawLength(random: SeededRandom, kind: FaultKind, { lastsMs }: Rhythm):
   return Math.max(leastUs[kind] ?? 0, drawnUs);
 }
 
-/** If `lastsUs` is given, the faults begin at once and end after that time. */
+/**
+ * Generates a fault schedule. If `lastsUs` is given, the faults start at once and stop after that
+ * time.
+ */
 export function drawFaults(
   random: SeededRandom,
   lastsUs?: number,
@@ -390,7 +425,7 @@ export function drawFaults(
   const usual = isOneAway ? slowRhythms : rhythms;
   const rhythm = drawRhythm(random, lastsUs === undefined ? usual : briefRhythms, lastsUs);
   const all = isOneAway ? [drawAbsence(random, rhythm)] : [];
-  // The end of a fault would bring it back.
+  // The unavailable node gets no other faults, because ending one would restart it.
   const here = hosts.filter((host) => host !== all[0]?.node);
   const often = [...here, 'leader', 'leader'];
   const nodes = only === undefined ? random.pick([[random.pick(here)], here, often]) : often;
@@ -417,8 +452,9 @@ const ambushEveryUs = 120_000;
 const ambushLastsUs = 100_000;
 
 /**
- * Precedes `later` by many short faults, each of which strikes the next node that sends or receives one of some messages.
- * The region recovers from each quickly, so that rare operations keep happening. Meanwhile every node loses some of its responses.
+ * Puts many short faults before the schedule `later`. Each strikes the next node that sends or
+ * receives one of the given message types. The region recovers from each quickly, so that rare
+ * operations keep happening. Meanwhile every node loses some of its responses.
  */
 export function afterAmbushes(random: SeededRandom, ambush: Ambush, later: Faults): Faults {
   const { forUs: untilUs, types, kinds } = ambush;

@@ -1,4 +1,4 @@
-/** What the tests of global tables ask of a region. */
+/** Request helpers for the tests of global tables. */
 import { expect } from 'vitest';
 import type { Call } from '../../src/api/global/calls.ts';
 import type { SeveralRegions, Site } from './severalRegions.ts';
@@ -24,7 +24,7 @@ export const create = (site: Site, more: object = {}): Promise<Json> =>
     ...more,
   });
 
-/** Undefined: there is none. */
+/** Returns the table's description, or undefined if the table does not exist. */
 export async function described({ endpoints }: Site): Promise<Json | undefined> {
   const json = await endpoints.insist(
     'DescribeTable',
@@ -53,7 +53,7 @@ export async function replicate(
   await untilActive(world, [from, ...to]);
 }
 
-/** By their keys. */
+/** Scans the table, and returns the value of each item by its key. */
 export async function itemsOf(
   site: Site,
   more: object = {},
@@ -74,7 +74,10 @@ export async function itemsOf(
   return Object.fromEntries(items.map(({ k, v }) => [k.S, v.S]));
 }
 
-/** Gives the items, once the endpoints of all regions have found equal checksums since this was called. */
+/**
+ * Waits until the endpoints of all regions have found equal checksums since this call, and returns
+ * the items.
+ */
 export async function untilEqual(
   world: SeveralRegions,
   sites: readonly Site[],
@@ -95,7 +98,7 @@ export async function untilEqual(
   return first!;
 }
 
-/** The name of the error, and its message. */
+/** Sends a request that is expected to fail, and returns the error's name and message. */
 export async function refusal(
   { endpoints }: Site,
   operation: string,
@@ -105,7 +108,7 @@ export async function refusal(
   return `${error}: ${String(json['message'])}`;
 }
 
-/** Until what it gives is called. */
+/** Repeats `work` in the background until the returned function is called. */
 export function meanwhile(
   world: SeveralRegions,
   restSeconds: number,
@@ -122,7 +125,10 @@ export function meanwhile(
   };
 }
 
-/** A region is cut off once another has done so many calls of a kind; it gets no answer to the last. */
+/**
+ * Cuts off `site` once `count` cross-region calls of this kind have been executed. The response to
+ * the last of them is lost.
+ */
 export function loseAfter(world: SeveralRegions, site: Site, kind: Call['is'], count = 1): void {
   let left = count;
   world.answering = (text) => {

@@ -1,4 +1,7 @@
-/** The runs of the simulator that `bisim verify` makes. The specs judge every step of every replica. */
+/**
+ * The simulator runs that `bisim verify` performs. Every step of every replica is checked against
+ * the specs.
+ */
 import type { HarnessRun, ModelBehaviour } from 'bisim';
 import { actions } from '../../src/services/replica/actions.ts';
 import { largeBatch } from './heldSteps.ts';
@@ -13,21 +16,23 @@ const lostReplies = ['dropReplies', 'silence', 'unheard', 'setClock', 'kill'] as
 /** Faults that test what the log recovers. */
 const damagedLogs = ['shortWrites', 'flipBits', 'powerOff', 'powerOffAtIo', 'failedSync'] as const;
 
-/** Faults that catch an operation in flight, and leave all replicas in place for the next one. */
+/**
+ * Faults that interrupt an operation in flight, but leave all replicas in place for the next one.
+ */
 const interruptions = ['relinquish', 'relinquish', 'mute', 'mute', 'suspect', 'reset'] as const;
 
-/** The pieces of a replica's copy then arrive faster than they are written. */
+/** Makes the chunks of a snapshot transfer arrive faster than they can be written. */
 function slowDisks({ machines, network }: SimulatedRegion): void {
   network.times = { delayUs: 200, jitterUs: 100, lost: 0 };
   for (const { state } of machines.values()) state.times = { ...state.calm, syncUs: 40_000 };
 }
 
 /**
- * Consecutive seeds take these in turn. A few kinds of fault at a high rate reach deeper than all
- * kinds at once.
+ * Consecutive seeds cycle through these variants. A few kinds of fault at a high rate find deeper
+ * bugs than all kinds at once.
  */
 const variants: readonly Variant[] = [
-  // A disk is harmed only while all nodes are ready, which other faults would prevent.
+  // A disk is damaged only while all nodes are ready, which other faults would prevent.
   { briefUs: 8_000_000, clients: 3, faultKinds: ['garbleTail', 'flipBits'] },
   { briefUs: 8_000_000, clients: 5, faultKinds: lostReplies },
   { briefUs: 8_000_000, clients: 3, faultKinds: damagedLogs },
@@ -40,7 +45,7 @@ const variants: readonly Variant[] = [
     faultKinds: ['kill', 'isolate'],
     prepare: slowDisks,
   },
-  // A few such values exceed every limit on the size of a message, a batch or a piece of a copy.
+  // A few such values exceed every size limit of a message, a batch or a snapshot chunk.
   { briefUs: 4_000_000, clients: 2, valueBytes: 300_000 },
   { briefUs: 1_000_000, clients: 3, aimed: true },
   {
@@ -64,7 +69,10 @@ const variants: readonly Variant[] = [
   { clients: 3 },
 ];
 
-/** The specs cannot judge a step with more members or ballots than they have names for. */
+/**
+ * The fraction of steps that may go unchecked. A step cannot be checked if it involves more members
+ * or ballots than the spec's constants provide.
+ */
 const unjudgedMax = 0.02;
 
 async function run(options: StormOptions): Promise<HarnessRun> {
@@ -103,7 +111,10 @@ export function faultsAlone(seed: number): Promise<HarnessRun> {
   return run({ seed, ...variants[seed % variants.length] });
 }
 
-/** Counts as failed only if the check that `expected` names has found the fault. */
+/**
+ * Runs a negative control. It counts as failed only if the failure matches `expected`, which shows
+ * that the intended check found the fault.
+ */
 async function control(
   expected: RegExp,
   prepare: (region: SimulatedRegion) => void,

@@ -1,6 +1,7 @@
 /**
- * Holds each step of the replicas of a simulated region to specs/membership/Membership.tla and
- * specs/replication/Replication.tla, as it is taken: src/recorded/memberStep and replicationStep say how.
+ * Checks each step of a simulated region's replicas, as it is taken, against
+ * specs/membership/Membership.tla and specs/replication/Replication.tla. The translation to spec
+ * states is in src/recorded/memberStep and src/recorded/replicationStep.
  */
 import { createOracle, StepRefused, type StepOracle } from 'bisim';
 import type { TlaValue } from '../../conformance/value/value.ts';
@@ -20,22 +21,25 @@ type View = Readonly<Record<string, TlaValue>>;
 export interface StepCounts {
   readonly spec: string;
   judged: number;
-  /** Those that the spec has too few names for, or whose items are damaged. */
+  /**
+   * Steps that were not checked, because the spec's constants are too small or the items are
+   * corrupt.
+   */
   skipped: number;
-  /** How often each action was judged, if the spec's steps are those of replicas. */
+  /** How often each action was checked, if the spec's steps are those of replicas. */
   readonly actions?: Map<string, number>;
 }
 
 export interface HeldSteps {
   readonly counts: readonly Readonly<StepCounts>[];
-  /** Of the first step that the spec refuses. */
+  /** Describes the first step that the spec rejects. */
   readonly wrong: string | undefined;
-  /** A start is the one step that a replica does not take by itself. */
+  /** Checks a restart, which is the only step that a replica does not take by itself. */
   readonly restarted?: Restarted;
   end(): void;
 }
 
-/** Counted like an action: a step that takes over more of the log than fits in one piece of a copy. */
+/** Counted like an action: a step that adopts more log entries than fit in one chunk of a copy. */
 export const largeBatch = 'large batch';
 const largeBatchBytes = 1 << 20;
 
@@ -47,7 +51,7 @@ function isLargeBatch({ args }: Taken): boolean {
 
 let made: Promise<readonly StepOracle<View>[]> | undefined;
 
-/** SANY reads the specs once. */
+/** The oracles are cached, so that SANY parses the specs only once. */
 function oracles(): Promise<readonly StepOracle<View>[]> {
   const oracleOf = ({ spec }: HeldTo): Promise<StepOracle<View>> =>
     createOracle({ ...spec, view: (state: View) => state }, { from: root });
@@ -62,9 +66,9 @@ export async function holdSteps(): Promise<HeldSteps> {
     skipped: 0,
     actions: new Map(),
   }));
-  const seen = { wrong: undefined as string | undefined };
+  const status = { failure: undefined as string | undefined };
   const judgeBy = ({ name, isOfSpec, statesOf }: HeldTo, taken: Taken, i: number): void => {
-    if (seen.wrong !== undefined || !isOfSpec(taken)) return;
+    if (status.failure !== undefined || !isOfSpec(taken)) return;
     try {
       all[i]!.step(...statesOf(taken));
       const { actions } = counts[i]!;
@@ -72,14 +76,15 @@ export async function holdSteps(): Promise<HeldSteps> {
       for (const name of [taken.action, ...(isLargeBatch(taken) ? [largeBatch] : [])])
         actions?.set(name, (actions.get(name) ?? 0) + 1);
     } catch (error) {
-      // Looking up what a call should see may meet damage that the replica has not met.
+      // Looking up the value that a call should see may hit corruption that the replica has not
+      // read yet.
       if (error instanceof TooMany || error instanceof ItemsDamaged) {
         counts[i]!.skipped += 1;
         return;
       }
       const { id } = taken.before.group;
       const why = error instanceof StepRefused ? error.message : String((error as Error).stack);
-      seen.wrong = `${taken.action} of ${id} is no step of ${name}: ${why}`;
+      status.failure = `${taken.action} of ${id} is no step of ${name}: ${why}`;
     }
   };
   const judge = (taken: Taken): void => heldTo.forEach((spec, i) => judgeBy(spec, taken, i));
@@ -96,14 +101,15 @@ export async function holdSteps(): Promise<HeldSteps> {
   return {
     counts,
     get wrong() {
-      return seen.wrong;
+      return status.failure;
     },
     restarted: (before, after) => {
-      // When it began nobody has seen: how long its grant lasts is for the invariants to judge.
+      // The start time was not observed, so it is derived from the grant. The invariants check the
+      // grant's duration.
       const { leaseMs, driftMs } = after.group;
       const nowMs = (after.grants[0]?.untilMs ?? 0) - leaseMs - driftMs;
       judge({ action: 'Restart', args: { nowMs }, before, after, outputs: [] });
-      return seen.wrong;
+      return status.failure;
     },
     end: () => {
       Drive.prototype.act = act;

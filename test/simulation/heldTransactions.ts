@@ -1,4 +1,7 @@
-/** A bank in a calm region, whose first endpoint is held up at a step of a test's choice. */
+/**
+ * Test helpers that run a bank in a fault-free region, and pause its first endpoint at a chosen
+ * step of a transaction.
+ */
 import { vi } from 'vitest';
 import type { Step } from '../../src/services/transactions/steps.ts';
 import { bookedOn, booking, createBank, itemAt } from './bankCalls.ts';
@@ -8,7 +11,7 @@ import type { Calm } from './calmRegion.ts';
 import type { Answered, SimulatedEndpoint } from './simulatedEndpoint.ts';
 import { holdTransactions } from './transactionStep/holdTransactions.ts';
 
-/** Lets a request that is held up go on, and gives its answer. */
+/** Resumes a paused request, and returns its response. */
 export type GoOn = () => Promise<Answered>;
 
 export const transferOf = (from: string, to: string) => ({
@@ -23,31 +26,37 @@ export const audit = auditOf('a', 'b');
 
 type Work = (calm: Calm) => Promise<void>;
 
-/** For what specs/transaction/Transaction.tla leaves out: tables that are deleted, or restored. */
+/**
+ * Runs a test without checking its steps. Use it for what specs/transaction/Transaction.tla omits:
+ * deleted and restored tables.
+ */
 export const inBankBeyondSpec = (work: Work) => (): Promise<void> =>
   inCalmRegion(async (calm) => {
     await calm.endpoints.insist('CreateTable', createBank);
     await work(calm);
   });
 
-/** Fails where a step is not one of the spec. */
+/** Runs a test, and fails it if the spec does not allow one of its transaction steps. */
 export const inBank = (work: Work) => async (): Promise<void> => {
   const held = await holdTransactions();
   const [done] = await Promise.allSettled([inBankBeyondSpec(work)()]);
   held.end();
-  // It is the cause of whatever else has gone wrong.
+  // A rejected step is reported first, because it is the cause of any other failure.
   if (held.wrong !== undefined) throw new Error(held.wrong);
   if (done.status === 'rejected') throw done.reason;
 };
 
-/** What an audit has found booked on each account, or its error. */
+/** Returns the booking ids of each account in an audit's response, or its error. */
 export const bookedIn = ({ error, json }: Answered): unknown =>
   error ?? (json['Responses'] as { Item?: BankItem }[]).map(({ Item }) => bookedOn(Item));
 
 export const booked = async (endpoint: SimulatedEndpoint, request = audit): Promise<unknown> =>
   bookedIn(await endpoint.ask('TransactGetItems', request));
 
-/** Begins a transaction, and holds up its steps of one kind. Its endpoint sweeps no more. */
+/**
+ * Starts a transaction, and pauses its steps of one kind. The endpoint's sweeper is disabled from
+ * then on.
+ */
 export async function heldAt(
   kind: Step['is'],
   { first, seconds }: Calm,
@@ -71,7 +80,7 @@ export async function heldAt(
   };
 }
 
-/** The same before it has found its table. */
+/** Starts a transaction, and pauses it before it has looked up its table. */
 export async function heldAtTable({ first, seconds }: Calm, request: object): Promise<GoOn> {
   const { tables } = first.context;
   const get = tables.get.bind(tables);

@@ -1,7 +1,8 @@
 /**
- * Holds the groups of a simulated region to the invariants of specs/membership/Membership.tla while
- * they run: what costs nothing after every event that changed a replica, all of them now and then.
- * Left out are those that speak of what is on the disks of machines that are off.
+ * Checks the running groups of a simulated region against the invariants of
+ * specs/membership/Membership.tla. Cheap invariants are checked after every event that changed a
+ * replica, and all of them periodically. Invariants about the disks of powered-off machines are
+ * omitted.
  */
 import { invariants } from '../../src/protocol/membership/invariants.ts';
 import type { Observed } from '../../src/protocol/membership/invariants.ts';
@@ -21,7 +22,7 @@ import type { ProcessLife } from './processLife.ts';
 import type { Machine } from './machine.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';
 
-/** Of one replica each: who has not changed need not be looked at again. */
+/** Invariants of a single replica, which need checking only when that replica changes. */
 const ofOne = ['LogReplicaInv', 'SealedInv', 'RetiredInv'];
 const ofAll = ['OneServingLeaderInv', 'FreshLeaderInv'];
 const everything = [
@@ -41,17 +42,21 @@ interface Observation {
 interface Group {
   readonly number: number;
   readonly first: readonly string[];
+  /** The chosen commands in slot order, like the spec's variable `lin`. */
   readonly lin: Command[];
-  /** The tokens of the last writes that its leaders took. */
+  /** The idempotency tokens of the writes that the group's leaders accepted most recently. */
   readonly proposed: string[];
   readonly durability: Durability;
-  /** As they were at the last look. */
+  /** The state of each machine's replica at the last check. */
   readonly last: Map<Machine, Observation>;
-  /** Of the newest leader. */
+  /** The ballot of the newest leader. */
   ballot: Ballot;
 }
 
-/** A machine, and what had happened on it at the last look: nothing changes without that. */
+/**
+ * A machine's process and its event count at the last check. Its replicas cannot change unless one
+ * of the two does.
+ */
 interface Seen {
   readonly machine: Machine;
   life: ProcessLife | undefined;
@@ -60,7 +65,7 @@ interface Seen {
 
 const earlier: Command = { kind: 'noop' };
 
-/** `base`: what was chosen before is in the log of another group. */
+/** The slots up to `base` were chosen before a split, and are in the log of another group. */
 function begun(number: number, first: readonly string[], zoneOf: ZoneOf, base = 0): Group {
   const lin = Array.from({ length: base }, () => earlier);
   const durability = new Durability(first, zoneOf);
@@ -71,9 +76,9 @@ function begun(number: number, first: readonly string[], zoneOf: ZoneOf, base = 
 const roundingMs = 3;
 
 /**
- * The inductive step of LeaseCore.tla: a leader counts on a grant no longer than its grantor keeps
- * it. This fails as soon as a lease is miscounted, whereas two leaders serve only if a partition
- * and an election happen just then.
+ * Checks the inductive step of LeaseCore.tla: a leader relies on a grant no longer than its grantor
+ * honours it. This fails as soon as a lease is miscounted, whereas two leaders would serve only if
+ * a partition and an election happened just then.
  */
 function unbackedLease(replicas: ReadonlyMap<Machine, Observation>): string | undefined {
   const all = [...replicas].filter(([, { alive }]) => alive);
@@ -82,7 +87,7 @@ function unbackedLease(replicas: ReadonlyMap<Machine, Observation>): string | un
     for (const [other, grantor] of all) {
       const { group, epoch, grants } = grantor.state;
       const countedMs = ((state.held[group.id] ?? 0) - nowMs) / machine.clocks.rate;
-      // After a restart, a replica has granted a lease to every ballot.
+      // After a restart, a replica assumes that it has granted a lease to every ballot.
       const ends = grants
         .filter(({ ballot }) => ballot.replica === '' || sameBallot(ballot, state.ballot))
         .map(({ untilMs }) => untilMs - grantor.nowMs);
@@ -106,7 +111,7 @@ function wrongTokens(
 }
 
 interface Told {
-  /** Of every write that a leader takes. */
+  /** Called for every write that a leader accepts. */
   readonly taken: (write: Write) => void;
   readonly chosen?: (write: Write) => void;
   readonly restarted: Restarted;
@@ -117,15 +122,15 @@ export class InvariantWatch {
   readonly #told: Told;
   readonly #zoneOf: ZoneOf;
   readonly #groups: Group[];
-  /** How many replicas a machine had when they were looked through. */
+  /** How many replicas each machine had when it was last searched for new groups. */
   readonly #known = new Map<Machine, number>();
   readonly #seen: readonly Seen[];
   /** For each child of a split, the log of its ancestors up to that split. */
   readonly #inherited = new Map<number, readonly Command[]>();
   #nextUs = 0;
-  /** What an observer of all disks has seen, and must not. */
+  /** The first durability violation found. */
   #lost: string | undefined;
-  /** How often a leader was followed by another one, and members were replaced. */
+  /** The numbers of leader changes and of membership changes. */
   readonly seen = { leaders: 0, changes: 0 };
 
   constructor(region: SimulatedRegion, told: Told) {
@@ -133,7 +138,7 @@ export class InvariantWatch {
     this.#told = told;
     const zoneOf = zoneOfNode(region.config.nodes);
     this.#zoneOf = (member) => zoneOf(nodeOf(undefined, member));
-    this.#seen = [...region.machines.values()].map((machine) => {
+    this.#seen = [...region.machines.values()].map((machine): Seen => {
       return { machine, life: undefined, turns: 0 };
     });
     this.#groups = region.config.groups.map(({ number, members }) =>
@@ -145,7 +150,10 @@ export class InvariantWatch {
     );
   }
 
-  /** Groups of tables come while the region runs, and some of them go on with the slots of others. */
+  /**
+   * Starts tracking the groups that tables have gained. The child of a split continues its parent's
+   * slot numbers.
+   */
   #meetNew(): void {
     for (const { machine } of this.#seen) {
       const replicas = machine.runs ? machine.node?.replicas : undefined;
@@ -159,7 +167,7 @@ export class InvariantWatch {
     }
   }
 
-  /** After an event: the first invariant that does not hold. */
+  /** Call after each event. Returns the first violated invariant. */
   look(): string | undefined {
     const { nowUs } = this.#region.events;
     const isThorough = nowUs >= this.#nextUs;
@@ -173,7 +181,8 @@ export class InvariantWatch {
       const all = this.#observed(group);
       const some = { ...all, replicas: changed };
       if (this.#lost !== undefined) return `group ${group.number}: ${this.#lost}`;
-      // A replica that has just started may soon evict the tokens that it was given.
+      // Tokens are also checked when a replica has just started, because it may soon evict those
+      // that it was given.
       const isDue = isThorough || group.last.size > running;
       const latent =
         (isThorough ? unbackedLease(group.last) : undefined) ??
@@ -187,7 +196,7 @@ export class InvariantWatch {
     return undefined;
   }
 
-  /** Whether anything has happened in a node since the last look. */
+  /** Whether any node has run an event since the last check. */
   #anyRan(): boolean {
     let any = false;
     for (const seen of this.#seen) {
@@ -209,8 +218,9 @@ export class InvariantWatch {
   }
 
   /**
-   * The replicas that have; also learns what was seen to be chosen. Whoever asks for a state has its
-   * leases brought up to date, which is put off otherwise: so that is seldom done for this alone.
+   * Returns the replicas that have changed, and records newly chosen slots. Reading a replica's
+   * full state forces its deferred lease updates, so this is avoided unless the rest of the state
+   * has changed or the check is a full one.
    */
   #changed(group: Group, isThorough: boolean): readonly Observation[] {
     const { number, last, durability } = group;
@@ -223,7 +233,8 @@ export class InvariantWatch {
       if (state === before?.state) continue;
       if (state === undefined) {
         last.delete(machine);
-        // It may have told others of what became durable in the turn in which it ended.
+        // The replica may have acknowledged data that became durable in the event in which its
+        // process ended.
         const ended = machine.replica(number)?.state;
         if (ended !== undefined) durability.changed(ended);
         continue;
@@ -244,7 +255,7 @@ export class InvariantWatch {
   }
 
   #tell({ proposed }: Group, before: State, { phase, log, ballot }: State): void {
-    // What a new leader holds others have taken.
+    // The entries that a new leader starts with were accepted by earlier leaders.
     if (phase !== 'leader' || before.phase !== phase || before.ballot !== ballot) return;
     for (let slot = before.log.length + 1; slot <= log.length; slot += 1) {
       const command = log.at(slot);

@@ -1,15 +1,21 @@
-/** The global index that comes and goes while the table of tableWorkload.ts is written to. */
+/**
+ * Creates and deletes a global index, named `later`, while the table of tableWorkload.ts is being
+ * written.
+ */
 import { retryUs } from './endpoints.ts';
 import type { Endpoints } from './endpoints.ts';
 import type { SeededRandom } from './seededRandom.ts';
 import type { SimulatedEndpoint } from './simulatedEndpoint.ts';
 import { askedFor, deleteLater, makeLater } from './tableCalls.ts';
 
-/** Each is written by every endpoint. */
+/** The number of items in a race. Every endpoint writes each of them. */
 const racedItems = 8;
 const racedUs = 50_000;
 
-/** Whoever was not answered finds it done, or under way. */
+/**
+ * Creates or deletes the index. A retry after a lost response finds the change complete or in
+ * progress.
+ */
 export async function changeLater(
   endpoints: Endpoints,
   wish: 'make' | 'delete',
@@ -29,13 +35,19 @@ export async function changeLater(
 export interface Race {
   readonly endpoints: Endpoints;
   readonly random: SeededRandom;
-  /** Nobody else writes partition keys that begin so: a later write would mend what is wrong with an entry. */
+  /**
+   * A partition key prefix that no other client writes, because a later write would repair an
+   * incorrect index entry.
+   */
   readonly name: string;
-  /** The endpoint that makes the index ends before it has told the groups of it. */
+  /** The endpoint that creates the index is killed before it has notified the groups. */
   readonly isBrokenOff: boolean;
 }
 
-/** The index is made, and at once items are written by who knows of it, and by who does not yet. */
+/**
+ * Creates the index, and immediately writes items both through the endpoint that knows of it and
+ * through those that do not yet.
+ */
 export async function raceWithLater({ endpoints, random, name, isBrokenOff }: Race): Promise<void> {
   const put = async (at: SimulatedEndpoint, k: string): Promise<void> => {
     const item = { s: 0, g: 'x', n: random.below(1_000), v: k };
@@ -44,7 +56,7 @@ export async function raceWithLater({ endpoints, random, name, isBrokenOff }: Ra
   };
   const maker = random.pick(endpoints.all);
   const others = endpoints.all.filter((each) => each !== maker);
-  // So they have the table as it is before.
+  // This makes the other endpoints cache the table's old definition.
   for (const other of others) await put(other, name);
   await changeLater(endpoints, 'make', maker);
   if (isBrokenOff) {

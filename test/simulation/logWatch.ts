@@ -1,6 +1,9 @@
 /**
- * The write-ahead log of a simulated machine, as one sees it who knows what is on the platter. What must hold, unless
- * its disk was harmed: no crash leaves a record damaged that was durable, and no record calls durable what is not.
+ * Checks the write-ahead log of a simulated machine against what is really on stable storage.
+ *
+ * Invariants, unless a fault has damaged the disk:
+ * - No crash corrupts a record that was durable.
+ * - No record claims that a position is durable when it is not.
  */
 import type { Log } from '../../src/storage/log/log.ts';
 import {
@@ -11,14 +14,17 @@ import {
 } from '../../src/storage/log/segment.ts';
 import type { Machine } from './machine.ts';
 
-/** As the log is read back. Where a disk was harmed that is remembered. */
+/**
+ * Call when the log is opened. Reports a corrupt record, unless injected damage explains it. The
+ * positions of such damage are remembered for later starts.
+ */
 export function lostRecord({ id, harmed, scars }: Machine, { damage }: Log): string | undefined {
   if (harmed) for (const { position } of damage) scars.add(position);
   const lost = damage.find(({ reason, position }) => reason === 'corrupt' && !scars.has(position));
   return lost && `the log of ${id} has lost what was durable: ${JSON.stringify(lost)}`;
 }
 
-/** Wal.tla quarantines a damaged log. A torn tail that names no owner may belong to any group. */
+/** Wal.tla quarantines a damaged log. A torn tail that names no group may belong to any of them. */
 export function unquarantinedGroup(
   { id, tornTails }: Machine,
   log: Log,
@@ -36,7 +42,10 @@ export function unquarantinedGroup(
     : `the log of ${id} ends in damage, and group ${group} is not quarantined`;
 }
 
-/** The last position that a record of a segment calls durable, if the platter lacks anything up to it. */
+/**
+ * Returns the last position that the segment's records claim is durable, if any byte up to it is
+ * not.
+ */
 function falselyDurable(name: string, cached: Buffer, durable: Buffer): number | undefined {
   const header = decodeSegmentHeader(cached, name);
   if (header === undefined) return undefined;
@@ -49,7 +58,10 @@ function falselyDurable(name: string, cached: Buffer, durable: Buffer): number |
   return upToIt(cached).equals(upToIt(durable)) ? undefined : through;
 }
 
-/** As power fails. Few of the ways in which that may leave the sectors would show it: this looks at all at once. */
+/**
+ * Call when the power fails. Only a few crash outcomes would expose a false durability claim, so
+ * this checks the claim directly.
+ */
 export function falseRecord({ id, harmed, disk }: Machine): string | undefined {
   if (harmed) return undefined;
   for (const [name, { cached, durable, pending }] of disk.files) {

@@ -10,7 +10,7 @@ import type { DiskState } from './processDisk.ts';
 import type { MachineClocks, ProcessLife } from './processLife.ts';
 import { Tables } from './tables.ts';
 
-/** All that a node keeps. */
+/** A node's persistent data: its log files and its item store. */
 export interface Folder {
   readonly disk: SimulatedDisk;
   readonly tables: Tables;
@@ -22,35 +22,48 @@ export class Machine {
   readonly state: DiskState;
   disk = new SimulatedDisk();
   tables = new Tables();
-  /** What its next process reads; undefined: what the region began with. */
+  /**
+   * The config that the machine's next process reads. Undefined means the region's initial config.
+   */
   config: RegionConfig | undefined;
   life: ProcessLife | undefined;
   node: StorageNode | undefined;
-  /** As its process has it open. */
+  /** The log that the current process has open. */
   log: Log | undefined;
+  /** What the health check needs to know about the rest of the region. */
   around: Around | undefined;
-  /** Its disk has lost something that was durable, or will have: it may refuse to start. */
+  /** The disk has lost durable data or is going to, so the node may refuse to start. */
   harmed = false;
-  /** Where its log was harmed: that stays there when the replicas have long been built anew. */
+  /**
+   * The log positions of injected damage. It stays in the log long after the replicas have been
+   * rebuilt.
+   */
   readonly scars = new Set<number>();
-  /** Where its log was found torn. Groups may have recovered from that since. */
+  /**
+   * The log positions at which a torn tail was found. The groups may have recovered from it since.
+   */
   readonly tornTails = new Set<number>();
-  /** Other processes on its folder, and when the last of them ended: until then that was in use. */
+  /**
+   * Other processes that were started on this node's folder. `takenUs` is when the last of them
+   * exited, and the folder may have been locked until then.
+   */
   readonly intruders = new Set<ProcessLife>();
   takenUs = 0;
-  /** Of its memory a bit has flipped: its process may not go on. */
+  /** A bit has flipped in memory, so the process is allowed to crash. */
   isFlipped = false;
-  /** Groups of which its node has said that they are damaged. */
+  /** The groups that the node has reported as damaged. */
   readonly damaged = new Set<number>();
-  /** Its node was up once: until then each start is the first, and says so. */
+  /** The node has started successfully before. Until then, every start is marked as a fresh one. */
   hasBegun = false;
-  /** Nobody starts it. */
+  /** While this is set, attempts to start the node are ignored. */
   isAway = false;
-  /** Its process is about to end by itself. */
+  /** The process is shutting down gracefully. */
   closing = false;
-  /** It is not suspended, nor was it just now. */
+  /**
+   * False during and just after a suspension, when the node's view of its leases cannot be trusted.
+   */
   isTrusted = true;
-  /** It goes on losing, and nobody knows yet. */
+  /** The disk is silently losing writes, which will show only at the next start. */
   harmsLater = false;
 
   constructor(id: string, rate: number, state: DiskState) {
@@ -63,12 +76,12 @@ export class Machine {
     return this.life !== undefined && !this.life.ended;
   }
 
-  /** Includes a replica in doubt, which holds what was durable like any other. */
+  /** Includes a replica that is in doubt, which has its durable state like any other. */
   replica(group: number): Replica | undefined {
     return this.node?.replicas.get(group) ?? this.node?.hosting?.doubts.replicaOf(group);
   }
 
-  /** As an operator is told: the next node may be stopped, or wiped. */
+  /** Whether the health check tells an operator that it is safe to stop or wipe the next node. */
   get ready(): boolean {
     const { node, around } = this;
     if (!this.runs || this.life!.stopped || node === undefined || around === undefined)
@@ -77,7 +90,7 @@ export class Machine {
     return ready && notes.length === 0;
   }
 
-  /** Its clocks go on from where they stand, each at another pace. */
+  /** Changes the rates of both clocks without making them jump. */
   pace(nowUs: number, to: { readonly rate: number; readonly wallRate: number }): void {
     const { clocks } = this;
     clocks.stoodStillUs += nowUs * (to.rate - clocks.rate);
@@ -85,7 +98,7 @@ export class Machine {
     Object.assign(clocks, to);
   }
 
-  /** As its file system shows it now. */
+  /** Copies the node's data as the file system currently shows it. */
   copy(): Folder {
     return { disk: this.disk.copy(), tables: this.tables.copy() };
   }
@@ -96,7 +109,7 @@ export class Machine {
     this.hasBegun = true;
   }
 
-  /** A disk with nothing on it takes the place of this one. */
+  /** Replaces the disk with an empty one. */
   wipe(): void {
     this.disk = new SimulatedDisk();
     this.tables = new Tables();

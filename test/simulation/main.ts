@@ -1,6 +1,6 @@
 /**
- * `npm run storm`: simulated regions under faults, one a seed. For each that fails it prints why, and the
- * command that shows it again.
+ * The entry point of `npm run storm`, which simulates one region under faults for each seed. For
+ * every failing seed it prints the reason and a command that reproduces it.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
@@ -12,21 +12,21 @@ import type { StormResult } from './stormOptions.ts';
 
 const usage = `npm run storm -- [--seeds N] [--first SEED] [--minutes M] [--twice] [--json]
 
-  --seeds N, --first SEED  how many seeds, and the first one; 100 from 1
-  --minutes M              ends then, whatever is left
-  --operations N           ends after so many calls of clients
-  --failures N             ends after so many that failed; 5
-  --twice                  runs each seed twice: both have to give the same digest
-  --json                   one line with all counts; what failed goes to standard error
-  --verbose                what happened, one line each
-  --shrink-seconds S       how long a seed that fails is made smaller; 60
-  --only 1,2,3 | none      of the seed's faults those alone
-  --clients N              so many instead of 10
-  --held                   each step of a replica is held to specs/membership and specs/replication
-  --aimed                  first faults and calls are aimed at the messages of elections and changes
-  --tables                 clients of DynamoDB are there too, and endpoints that end at any time
-  --transactions           or those of a bank, whose coordinators end, stop and have wrong clocks
-  --splits                 tables have groups for themselves, and these split and move
+  --seeds N, --first SEED  the number of seeds and the first one (default: 100, from 1)
+  --minutes M              stop after this many minutes, even if seeds remain
+  --operations N           stop after this many client operations
+  --failures N             stop after this many failing seeds (default: 5)
+  --twice                  run each seed twice, and require the same digest
+  --json                   print all counts as one line of JSON; failures go to standard error
+  --verbose                print the event log
+  --shrink-seconds S       the time limit for shrinking a failing seed (default: 60)
+  --only 1,2,3 | none      inject only these of the seed's faults
+  --clients N              the number of clients (default: 10)
+  --held                   check each replica step against specs/membership and specs/replication
+  --aimed                  begin with faults and calls that race with elections and reconfigurations
+  --tables                 add DynamoDB clients, and endpoints that are killed at random
+  --transactions           add a bank instead, whose coordinators crash, pause and have skewed clocks
+  --splits                 give tables dedicated groups, which split and move
   --disasters              restores, forced recovery, archive loss, zone loss and full disks,
                            singly and in pairs, while clients transfer money
 `;
@@ -76,7 +76,7 @@ function numberOf(
 ): number {
   const given = Number(values[name]);
   if (given >= 0 && (Number.isInteger(given) || name === 'minutes')) return given;
-  return refuse(`--${name} ${values[name]}: give a whole number from 0 on`);
+  return refuse(`--${name} ${values[name]}: expected a non-negative integer`);
 }
 
 const [seeds, first, minutes] = [numberOf('seeds'), numberOf('first'), numberOf('minutes')];
@@ -106,14 +106,19 @@ const total = {
   judged: 0,
   skipped: 0,
 };
-/** Of the region: new leaders, members replaced, and groups that split. */
+/** The totals of new leaders, replaced members and splits. */
 const seen = { leaders: 0, changes: 0, splits: 0 };
 const counts: Record<string, number> = {};
-/** After the faults, of each seed. */
+/**
+ * For each seed, the time from the end of the faults until all keys were served, and until all
+ * nodes were ready.
+ */
 const [servedMs, readyMs]: [number[], number[]] = [[], []];
 
 const say = (text: string): void => void process.stdout.write(`${text}\n`);
-/** Beside the one line of JSON, too. */
+/**
+ * With `--json`, failures go to standard error, so that standard output is only the line of JSON.
+ */
 const tellFailure = (text: string): void => {
   (values.json ? process.stderr : process.stdout).write(`${text}\n`);
 };
@@ -158,12 +163,12 @@ function add(result: StormResult): void {
   if (values.verbose && !values.json) say(said.map(lineOf).join('\n'));
 }
 
-/** Made smaller, told, and drawn. */
+/** Shrinks a failing seed, reports it, and writes its diagram. */
 async function tell(failed: StormResult): Promise<void> {
   const { seed } = failed;
   total.failed.push(seed);
   tellFailure(`seed ${seed}: ${failed.failure}`);
-  // A seed of disasters has at most two, and no other faults to leave out.
+  // A disaster seed has at most two disasters and no other faults, so there is nothing to shrink.
   const isGiven = only !== undefined || values.disasters;
   const limitMs = isGiven ? 0 : numberOf('shrink-seconds') * 1_000;
   const { options } = isGiven
@@ -183,13 +188,13 @@ async function tell(failed: StormResult): Promise<void> {
   const path = `${reports}/storm-${seed}.html`;
   const title = `seed ${seed}: ${failure}`;
   writeFileSync(path, diagramHtml({ title, command, flights, said, failedUs }));
-  tellFailure(`  again: ${command}\n  drawn: ${path}`);
+  tellFailure(`  again: ${command}\n  diagram: ${path}`);
 }
 
 const startMs = performance.now();
 const [failuresMax, operationsMax] = [numberOf('failures'), numberOf('operations')];
 let isStopped = false;
-// What was found until then is told; a second one ends it at once.
+// The first SIGINT stops after the current seed and prints the summary. A second one exits at once.
 process.once('SIGINT', () => (isStopped = true));
 // A reader such as `head` may stop before the end.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {

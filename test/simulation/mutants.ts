@@ -1,9 +1,13 @@
 /**
- * `npm run storm:mutants -- [--seconds S] [--first SEED] [--only NAME,…]`: whether simulated regions find the
- * bugs that specs/…/mutants.json plants in the code, and those that the store has had: pastBugs.json. Each is
- * planted in a copy of the compiled program; the seed that finds it has to pass without it. Those of
- * neverMet.json take away what no running region meets, since whoever calls has looked before: there it
- * is held that none of these guards ever decides anything. Exit code 1: one was not found, or a guard decided.
+ * The entry point of `npm run storm:mutants -- [--seconds S] [--first SEED] [--only NAME,…]`. It
+ * checks that the simulator finds the code mutants in specs/…/mutants.json and the store's past
+ * bugs in pastBugs.json. Each mutant is applied to a copy of the compiled program, and the seed
+ * that finds it must pass on the original.
+ *
+ * The mutants in neverMet.json remove guards that their callers have already checked, so no
+ * simulation can find them. For these, the script checks that the guard never fails.
+ *
+ * The exit code is 1 if a mutant was not found or such a guard failed.
  */
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -20,14 +24,17 @@ interface Planted {
 interface Mutant extends Planted {
   readonly id: string;
   readonly title: string;
-  /** Has found it: tried before any other one, unless `--first` is given. */
+  /** A seed that has found this mutant before. It is tried first, unless `--first` is given. */
   readonly seed?: number;
 }
 
 interface NeverMet {
   readonly mutant: string;
   readonly why: string;
-  /** The guard as it fails where it decides something, at `MET`; undefined: that cannot be told so. */
+  /**
+   * A version of the guard that evaluates `MET`, which throws, if the guard ever fails. Undefined
+   * if the guard cannot be instrumented in this way.
+   */
   readonly met?: string;
 }
 
@@ -47,7 +54,7 @@ function readArguments() {
   try {
     return parseArgs({
       options: {
-        /** Of the processor, for each. */
+        /** CPU seconds per mutant. */
         seconds: { type: 'string', default: '60' },
         only: { type: 'string' },
         first: { type: 'string' },
@@ -61,7 +68,7 @@ function readArguments() {
 const values = readArguments();
 
 const root = join(import.meta.dirname, '../../..');
-/** By the first part of their mutants' names. */
+/** The mutant lists, keyed by the prefix of their mutants' names. */
 const tables = {
   past: 'test/simulation/pastBugs.json',
   tables: 'test/simulation/tableBugs.json',
@@ -73,16 +80,19 @@ const tables = {
   scrub: 'specs/scrub/mutants.json',
 };
 const copies = join(root, 'dist/mutants');
-/** Seconds in which no second seed is begun. */
+/** A time limit so short that only one seed runs. */
 const oneSeed = 0.001;
-const fails = '(() => { throw new Error("a guard that is never met decides"); })()';
+const fails = '(() => { throw new Error("a guard that should be redundant has failed"); })()';
 
 const tableOf = (name: string): string => name.split('-')[0]!;
 const read = (path: string): unknown => JSON.parse(readFileSync(join(root, path), 'utf8'));
 
-/** The planted text has to stand there once: else the table is out of date, as its test says. */
+/**
+ * The text to replace must occur exactly once. Otherwise the mutant list is out of date, which its
+ * test also reports.
+ */
 function replaced(text: string, { file, find, replace }: Planted): string {
-  if (text.split(find).length !== 2) throw new Error(`${file} does not hold once: ${find}`);
+  if (text.split(find).length !== 2) throw new Error(`${file} does not contain exactly one occurrence of: ${find}`);
   return text.replace(find, () => replace);
 }
 
@@ -122,7 +132,10 @@ async function run(
   return JSON.parse(stdout) as Verdict;
 }
 
-/** `known`: a seed that has found it before; any change of the world may have made it another one. */
+/**
+ * `known` is a seed that has found the mutant before. Any change to the simulator may have changed
+ * what that seed does.
+ */
 async function runPlanted(name: string, all: readonly Planted[], known?: number): Promise<Verdict> {
   const copy = plant(name, all);
   try {
@@ -144,9 +157,12 @@ const toldOf = (failure: string): string => failure.split('\n')[0]?.slice(0, 200
 const only = values.only?.split(',');
 const neverMet = read('test/simulation/neverMet.json') as NeverMet[];
 const guards: Planted[] = [];
-/** By table; undefined: it was not found, or by a seed that fails without it, too. */
+/**
+ * The verdicts for each mutant list. Undefined means that the mutant was not found, or only by a
+ * seed that also fails without it.
+ */
 const tried = new Map<string, (Verdict | undefined)[]>();
-/** Most bugs are found by the same few seeds. */
+/** Caches the runs without a mutant, because the same few seeds find most mutants. */
 const controls = new Map<string, Verdict>();
 
 async function passesWithout(name: string, seed: number): Promise<boolean> {
@@ -185,7 +201,7 @@ const mutants = Object.entries(tables).flatMap(([room, path]) =>
     .map((mutant) => ({ name: `${room}-${mutant.id}`, mutant })),
 );
 const unknown = only?.find((asked) => mutants.every(({ name }) => name !== asked));
-if (unknown !== undefined) refuse(`no bug is called ${unknown}; one is ${mutants[0]!.name}`);
+if (unknown !== undefined) refuse(`unknown mutant ${unknown}; an example of a name is ${mutants[0]!.name}`);
 
 for (const { name, mutant } of mutants) {
   if (only?.includes(name) === false) continue;
@@ -193,14 +209,14 @@ for (const { name, mutant } of mutants) {
   if (never?.met !== undefined) {
     guards.push({ ...mutant, replace: never.met.replaceAll('MET', fails) });
   }
-  const said = never === undefined ? await tryOut(name, mutant) : `never met: ${never.why}`;
+  const said = never === undefined ? await tryOut(name, mutant) : `redundant guard: ${never.why}`;
   say(`${name} (${mutant.title}): ${said}`);
 }
 if (guards.length > 0) {
   const { failure, seed } = await runPlanted('never-met', guards);
-  const what = failure === undefined ? 'none decided anything' : `seed ${seed}: ${toldOf(failure)}`;
+  const what = failure === undefined ? 'none failed' : `seed ${seed}: ${toldOf(failure)}`;
   if (failure !== undefined) process.exitCode = 1;
-  say(`${guards.length} guards that are never met, all at once: ${what}`);
+  say(`${guards.length} redundant guards, checked together: ${what}`);
 }
 for (const [table, all] of tried) say(`${table}: ${summary(all)}`);
-say(`in all: ${summary([...tried.values()].flat())}`);
+say(`total: ${summary([...tried.values()].flat())}`);

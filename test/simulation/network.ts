@@ -1,8 +1,10 @@
 /**
- * The network of a simulated world. Links behave as TCP lets them: frames come whole and in order, or
- * the link ends; what is lost on the way is sent again, and all behind it waits; a cut is felt only
- * by what is sent, and for longer than it lasts; a machine that vanishes tells nobody; what was sent
- * before a link closed may still come when another one has taken its place.
+ * The simulated network. Connections behave like TCP:
+ * - Frames arrive whole and in order, or the connection closes.
+ * - A lost frame is retransmitted, and delays all frames behind it.
+ * - A partition is noticed only by sending, and its effect outlasts it because of backoff.
+ * - A machine that loses power does not close its connections.
+ * - Frames sent before a connection closed may arrive after a new one has replaced it.
  */
 import { crc32 } from 'node:zlib';
 import type { Address, Link, LinkEvents, Listener, Wire } from '../../src/world/wire.ts';
@@ -14,11 +16,11 @@ import { Traps } from './traps.ts';
 
 export interface NetworkTimes {
   readonly delayUs: number;
-  /** On top of it, on average. */
+  /** The mean random delay that is added to `delayUs`. */
   readonly jitterUs: number;
-  /** Of the frames, so many are lost at first. */
+  /** The probability that a transmission is lost and must be repeated. */
   readonly lost: number;
-  /** What is sent to the control plane, and by it, takes so much longer. */
+  /** Extra latency to and from the control plane. */
   readonly farUs?: number;
 }
 
@@ -45,7 +47,7 @@ export interface Tap {
   readonly read: (frame: Buffer) => void;
 }
 
-/** What is not acknowledged is sent again after so long, then after twice as long, and so on. */
+/** The initial retransmission timeout, which doubles with each attempt. */
 const againUs = 200_000;
 const againUsMax = 120_000_000;
 const connectUs = 1_500_000;
@@ -58,11 +60,11 @@ interface Door {
 
 const nameOf = ({ host, port }: Address): string => `${host}:${port}`;
 const failure = (code: string): Error => Object.assign(new Error(code), { code });
-/** Made once: nodes dial those that are away ten times a second. */
+/** These errors are created once, because nodes dial an unreachable peer ten times a second. */
 const refused = failure('ECONNREFUSED');
 const timedOut = failure('ETIMEDOUT');
 
-/** One direction of a link. */
+/** One direction of a connection. */
 class Way {
   readonly #network: Network;
   readonly #from: string;
@@ -71,7 +73,7 @@ class Way {
   readonly #next = (): void => this.#bring();
   #lastUs = 0;
   #againUs = againUs;
-  /** `due`: a frame would have come by now. */
+  /** `due` means that the channel is held and a frame is waiting to be delivered. */
   #held: 'no' | 'yes' | 'due' = 'no';
 
   constructor(network: Network, from: string, to: string) {
@@ -89,12 +91,12 @@ class Way {
     if (this.#frames.length === 1) events.in(dueUs - events.nowUs, this.#next);
   }
 
-  /** What has not come by now never comes. */
+  /** Drops all frames that are still in flight. */
   lose(): void {
     for (const frame of this.#frames) frame.take = () => undefined;
   }
 
-  /** Nothing comes until the given is called. */
+  /** Holds back all frames until the returned function is called. */
   hold(): () => void {
     this.#held = 'yes';
     return () => {
@@ -151,7 +153,7 @@ class End implements Link {
     return this.#events === events;
   }
 
-  /** Before anything else goes this way. */
+  /** Completes the dialler's connection attempt. This must precede any frame in this direction. */
   accepted(answered: () => void): void {
     this.#way.send(() => this.#other!.life.now(answered));
   }
@@ -184,7 +186,10 @@ class End implements Link {
     this.#hangUp();
   }
 
-  /** The process ends: its machine says so, if it is there to. */
+  /**
+   * Called when the process exits. If `tells` is set, its machine is still up and closes the
+   * connection.
+   */
   vanish(tells: boolean): void {
     this.#closed = true;
     if (tells) this.#way.send(() => this.#other!.ended());
@@ -199,10 +204,10 @@ class End implements Link {
     this.#network.forget(this);
   }
 
-  /** A frame has come to this end. */
+  /** Handles a frame that has arrived at this end. */
   take(frame: Buffer): void {
     this.#network.traps.passed({ host: this.life.host, remote: this.remote }, false, frame);
-    // Nobody is there any more who would take it.
+    // This end is closed, so the sender gets a reset.
     if (this.#closed || this.life.ended) return this.#way.send(() => this.#other!.ended());
     this.life.now(() => {
       if (this.#closed) return;
@@ -213,7 +218,7 @@ class End implements Link {
     });
   }
 
-  /** What is on its way is lost, and both ends see the link end. */
+  /** Resets the connection. Frames in flight are lost, and both ends see it close. */
   breaks(): void {
     for (const end of [this, this.#other!]) {
       end.#way.lose();
@@ -221,13 +226,15 @@ class End implements Link {
     }
   }
 
-  /** This end alone sees the link end; what it has sent comes when the given is called. */
+  /**
+   * Closes only this end. The frames that it has sent arrive when the returned function is called.
+   */
   strands(): () => void {
     this.life.now(() => this.#hangUp());
     return this.#way.hold();
   }
 
-  /** The other end has closed. */
+  /** Called when the other end has closed. */
   ended(): void {
     this.life.now(() => this.#hangUp());
   }
@@ -238,15 +245,15 @@ export class Network {
   readonly #random: SeededRandom;
   readonly #doors = new Map<string, Door>();
   readonly #ends = new Map<ProcessLife, Set<End>>();
-  /** The ends that have made their links. */
+  /** The ends that initiated their connections. */
   readonly #dialled = new WeakSet<End>();
-  /** From a host to another. */
+  /** The number of active cuts in each direction, keyed by `from to`. */
   readonly #cuts = new Map<string, number>();
-  /** Machines that are switched off: nobody answers there, not even to say that nobody is there. */
+  /** Machines that are powered off. They send no response at all, not even a refusal. */
   readonly off = new Set<string>();
   readonly traps = new Traps();
-  /** Told of every frame as it comes. */
-  flew: ((flight: Omit<Flight, 'cameUs'>) => void) | undefined;
+  /** Called for every frame when it arrives. */
+  flew: ((flight: Omit<Flight, 'arrivedUs'>) => void) | undefined;
   interceptor: Interceptor | undefined;
   /** Returns the taps of a new connection: that of the dialler, then that of the listener. */
   tap: ((dialler: ProcessLife, host: string) => readonly [Tap, Tap] | undefined) | undefined;
@@ -260,7 +267,7 @@ export class Network {
     this.times = times;
   }
 
-  /** Of one frame, with how often it was lost. */
+  /** Returns the random delay of one frame, including retransmissions. */
   delayUs(from: string, to: string): number {
     const { delayUs, jitterUs, lost, farUs = 0 } = this.times;
     const isFar = from === 'control' || to === 'control';
@@ -273,21 +280,24 @@ export class Network {
     return this.off.has(to) || (this.#cuts.get(`${from} ${to}`) ?? 0) > 0;
   }
 
-  /** Gives what heals it. */
+  /** Cuts one direction between two hosts, and returns a function that heals the cut. */
   cut(from: string, to: string): () => void {
     const way = `${from} ${to}`;
     this.#cuts.set(way, (this.#cuts.get(way) ?? 0) + 1);
     return () => this.#cuts.set(way, (this.#cuts.get(way) ?? 0) - 1);
   }
 
-  /** All links of a machine break, as where something between forgets them. */
+  /** Resets all connections of a host, as when a firewall loses its state. */
   reset(host: string): boolean {
     const ends = this.#endsOn(host);
     for (const end of ends) end.breaks();
     return ends.length > 0;
   }
 
-  /** A host loses the links that it has made to another, and what is under way on them is held up; gives what lets that come. */
+  /**
+   * Closes the `from` side of the connections that it dialled to `to`, and holds back the frames in
+   * flight. Returns a function that releases them.
+   */
   strand(from: string, to: string): () => void {
     const ends = this.#endsOn(from).filter((end) => end.remote === to && this.#dialled.has(end));
     const held = ends.map((end) => end.strands());
@@ -298,7 +308,7 @@ export class Network {
     return [...this.#ends].flatMap(([life, all]) => (life.host === host ? [...all] : []));
   }
 
-  /** What is sent once, and never again. */
+  /** Sends a message without retransmission, so it is lost if the direction is cut. */
   once(from: string, to: string, come: () => void): void {
     this.events.in(this.delayUs(from, to), () => {
       if (!this.isCut(from, to)) come();
@@ -323,7 +333,7 @@ export class Network {
     return end;
   }
 
-  /** The network as one process has it. */
+  /** Returns the network interface of one process. */
   wireOf(life: ProcessLife): Wire {
     return {
       listen: async (address, events) => this.#listen(life, address, events),
@@ -348,7 +358,7 @@ export class Network {
     const name = nameOf(address);
     const before = this.#doors.get(name);
     if (before !== undefined && !before.life.ended) throw failure('EADDRINUSE');
-    const door = { life, events };
+    const door: Door = { life, events };
     this.#doors.set(name, door);
     return {
       address,

@@ -1,11 +1,11 @@
-/** The object store of a simulated world, for all its machines: far away, and not always there. */
+/** The simulated object store, which all machines share. It is slow and sometimes fails. */
 import type { ObjectStore } from '../../src/storage/archive/objectStore.ts';
 import type { ProcessLife } from './processLife.ts';
 import type { SeededRandom } from './seededRandom.ts';
 
 export interface ObjectTimes {
   readonly answerUs: number;
-  /** Of the requests, so many fail; half of these have been done all the same. */
+  /** The fraction of requests that fail. Half of these take effect anyway. */
   readonly failing: number;
 }
 
@@ -14,9 +14,9 @@ export class Objects {
   readonly #random: SeededRandom;
   readonly calm: ObjectTimes;
   times: ObjectTimes;
-  /** What is asked meanwhile is never answered. */
+  /** Requests made while this is set never get a response. */
   isSilent = false;
-  /** Told after each object. */
+  /** Called after each object is written. */
   written: () => void = () => undefined;
 
   constructor(random: SeededRandom, times: ObjectTimes) {
@@ -39,7 +39,7 @@ export class Objects {
     };
     return {
       put: (name, bytes) => {
-        // One from Node's pool would keep all 8 KB of it.
+        // A buffer from Node's pool would keep the pool's whole 8 KB slab alive.
         const given = Buffer.alloc(bytes.length);
         given.set(bytes);
         return asked(() => {

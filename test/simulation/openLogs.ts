@@ -1,6 +1,7 @@
 /**
- * The write-ahead logs that the processes of simulated machines have open: services show them to nobody,
- * and a simulated world looks into them, and at what waits in them to be written.
+ * Gives the simulator access to the write-ahead logs that simulated processes open. The services
+ * keep their logs private, but the simulator must inspect them and their unwritten entries, so this
+ * module wraps `LogFile.open`.
  */
 import type { Log } from '../../src/storage/log/log.ts';
 import { LogFile } from '../../src/storage/log/logFile.ts';

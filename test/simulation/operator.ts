@@ -1,4 +1,4 @@
-/** What `triad recover` does, in a simulated world. */
+/** The operator's command `triad recover`, for simulated regions. */
 import { deedsOf, lostMembers } from '../../src/services/control/lostMembers.ts';
 import { NodeAsks } from '../../src/services/control/nodeAsks.ts';
 import * as recovery from '../../src/services/control/recover.ts';
@@ -9,8 +9,8 @@ import type { SimulatedRegion } from './simulatedRegion.ts';
 const healthy = { ready: true, reasons: [], notes: [] };
 
 /**
- * For groups that wait in doubt for a member whose disk is lost. They keep a majority, so nothing may be lost.
- * Returns whether any group was waiting for one of these nodes.
+ * Unblocks groups that are in doubt and wait for a member whose disk is lost. They keep a majority,
+ * so no write may be lost. Returns whether any group was waiting for such a node.
  */
 export function proceedWithout(
   region: SimulatedRegion,
@@ -33,8 +33,9 @@ export function proceedWithout(
 }
 
 /**
- * All of `triad recover --lost`, which may lose writes. Returns the outcome for each group that needed recovery.
- * If a group has lost a node that is not named, it does nothing, like the command, and returns only that refusal.
+ * Does the whole of `triad recover --lost`, which may lose writes. Returns the outcome for each
+ * group that needed recovery. Like the command, it does nothing and returns only a refusal if a
+ * group has lost a node that is not listed.
  */
 export async function forceRecovery(
   region: SimulatedRegion,

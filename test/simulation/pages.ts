@@ -1,4 +1,4 @@
-/** The pages of a simulated world's processes, and who asks for them: HTTP without its bytes. */
+/** Simulates the HTTP status pages of processes and their clients, without encoding HTTP itself. */
 import type { PageMaker } from '../../src/services/region/httpServer.ts';
 import type { Address } from '../../src/world/wire.ts';
 import type { Network } from './network.ts';
@@ -25,7 +25,10 @@ export class Pages {
     this.#doors.set(nameOf(address), { life, makers });
   }
 
-  /** As one process asks for them: a page that is as it was is the same object. */
+  /**
+   * Returns the fetch function of one process. It caches by tag, and returns the same object for an
+   * unchanged page.
+   */
   fetcherOf(life: ProcessLife): (address: Address, path: string) => Promise<unknown> {
     const kept = new Map<string, Kept>();
     return (address, path) =>

@@ -1,6 +1,6 @@
 /**
- * The keys of a simulated region in a table that has groups for itself, which split and move, and clients that know
- * them by the same names as in a region without tables.
+ * Stores the key-value workload's keys in a table with dedicated groups, which split and move. Its
+ * clients use the same key names as in a region without tables.
  */
 import { severalText } from '../../src/item/change.ts';
 import { TableRecords } from '../../src/services/metadata/tableRecords.ts';
@@ -18,11 +18,11 @@ import type { KeyClient } from './workload.ts';
 export const keysTable = 'keys';
 const retryUs = 200_000;
 const forgetShare = 0.7;
-/** Of the reads of clients that forget routes, the shares that are a Query and a Scan. */
+/** For clients that forget their routes, the fractions of reads that use a Query and a Scan. */
 const [queryShare, scanShare] = [0.15, 0.1];
 const afterAll = '\u007f';
 
-/** An item names its key, because a range read returns no keys. */
+/** Each item contains its key, because a range read returns no keys. */
 const itemOf = (key: string, value: string | null): string | null =>
   value === null ? null : `${key}=${value}`;
 const keyIn = (item: string): string => item.slice(0, item.indexOf('='));
@@ -32,7 +32,10 @@ export class PlacedKeys {
   readonly #forgetting: SeededRandom | undefined;
   #record: PlacedRecord | undefined;
 
-  /** With `forgetting`, clients often lose their routes, as a new endpoint has none, and follow moved keys again. */
+  /**
+   * If `forgetting` is given, clients often drop their route caches, like a new endpoint, and must
+   * follow redirects again.
+   */
   constructor(region: SimulatedRegion, forgetting?: SeededRandom) {
     this.#forgetting = forgetting;
     this.#region = region;
@@ -42,7 +45,7 @@ export class PlacedKeys {
     return this.#record !== undefined;
   }
 
-  /** Has the table made, by an endpoint that ends then. */
+  /** Creates the table through a temporary endpoint. */
   async begin(host: string): Promise<void> {
     const region = this.#region;
     for (const control of region.controls) control.place();
@@ -58,7 +61,7 @@ export class PlacedKeys {
     while (!this.isThere) {
       await endpoint.ask('CreateTable', request);
       await endpoint.ask('DescribeTable', { TableName: keysTable });
-      // Whoever does not reach the region yet asks again.
+      // The lookup fails while the region is unreachable, and is then retried.
       const found = await (async () =>
         (await new Metadata(items).find())
           ? new TableRecords(items).find(keysTable)
@@ -73,7 +76,10 @@ export class PlacedKeys {
     return partitionPrefix(this.#record!.id, key);
   }
 
-  /** The history takes a range read for a read of one key, so a range that is not covered shows as a lost write. */
+  /**
+   * The history records a range read as a read of one key, so a gap in the range shows as a lost
+   * write.
+   */
   async #read(items: ItemClient, key: string, isEventual: boolean): Promise<string | null> {
     const [random, own] = [this.#forgetting, this.#keyOf(key)];
     if (random?.chance(queryShare + scanShare) !== true) return items.get(own, isEventual);
@@ -90,7 +96,7 @@ export class PlacedKeys {
     }
   }
 
-  /** Each client learns by itself who has which key. */
+  /** Each client has its own route cache. */
   clientOf(client: Client): KeyClient {
     let items: ItemClient | undefined;
     const placed = (): ItemClient => {

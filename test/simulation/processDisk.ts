@@ -1,7 +1,10 @@
 /**
- * A disk as one process has it: every operation takes its time, may be the last of the process, and
- * may fail. What must hold: what a sync was asked for is durable when it is done; nothing is done for
- * a process that has ended.
+ * One process's view of a simulated disk. Every operation takes time, may fail, and may be the
+ * point at which the process crashes.
+ *
+ * Invariants:
+ * - When a sync completes, everything written before it started is durable.
+ * - No operation runs for a process that has exited.
  */
 import { reserveOf } from '../../src/services/node/disk/diskSpace.ts';
 import type { Disk, DiskFile } from '../../src/world/disk.ts';
@@ -10,39 +13,44 @@ import type { ProcessLife } from './processLife.ts';
 import type { SeededRandom } from './seededRandom.ts';
 
 export interface DiskTimes {
-  /** Of anything that ends in memory. */
+  /** The mean latency of an operation that only touches the page cache. */
   readonly cachedUs: number;
-  /** Of a sync, on average. */
+  /** The mean latency of a sync. */
   readonly syncUs: number;
 }
 
-/** Between two looks whether a disk goes on. */
+/** The interval at which a stalled sync checks whether it can continue. */
 const stalledUs = 50_000;
-/** Large beside what a simulation writes between two measurements. */
+/** Large compared with what a simulation writes between two measurements of free space. */
 const sizeBytes = 1 << 30;
 
-/** Of one machine: its processes come and go. */
+/** The latencies and active faults of one machine's disk, which outlive its processes. */
 export class DiskState {
   readonly calm: DiskTimes;
   times: DiskTimes;
-  /** Nothing more can be written. */
+  /** Every write fails with ENOSPC. */
   full = false;
   /** So little space is left that only the reserve remains; writes still succeed. */
   isLow = false;
-  /** No sync ends meanwhile. */
+  /** No sync completes while this is set. */
   isStalled = false;
-  /** While set, each sync waits here until it is called. */
+  /** While this is set, each sync adds a callback here and completes only when that is called. */
   heldSyncs: (() => void)[] | undefined;
-  /** The mean time for which the item store holds back a write. */
+  /** The mean time for which the item store stalls a write. */
   meanItemStallUs = 0;
-  /** Of the operations, so many fail. */
+  /** The fraction of operations that fail with EIO. */
   failing = 0;
-  /** The next sync fails, and none after it; undefined: nobody has asked for that. */
+  /**
+   * `next` makes only the next sync fail, and then becomes `failed`. Undefined if no such fault is
+   * active.
+   */
   failsSync: 'next' | 'failed' | undefined;
-  /** After so many operations the machine, or the process, stops; undefined: it does not. */
+  /**
+   * If set, `stop` is called after this many more operations, to crash the machine or the process.
+   */
   stopsAfter: number | undefined;
   stop: () => void = () => undefined;
-  /** Told before anything is written. */
+  /** Called before every write. */
   written: () => void = () => undefined;
   readonly #random: SeededRandom;
 
@@ -62,7 +70,7 @@ export class DiskState {
     throw failure('EIO', 'i/o error');
   }
 
-  /** An operation begins. */
+  /** Applies the active faults at the start of an operation. */
   begin(writes: boolean): void {
     if (this.stopsAfter !== undefined) {
       this.stopsAfter -= 1;
@@ -89,27 +97,27 @@ export function diskOf(
   const turn = async (writes = false): Promise<void> => {
     await life.wait(1 + random.around(state.times.cachedUs));
     state.begin(writes);
-    // It may have been the last of the process.
+    // If the process has just crashed, this wait never returns.
     if (life.ended) await life.wait(1);
   };
-  /** What is written meanwhile is not asked for. */
+  /** Writes made while a sync is running are not covered by it. */
   const synced = async (sync: () => (() => void) | Promise<void>): Promise<void> => {
     try {
       await turn();
       state.sync();
     } catch (error) {
-      // What was not written then is taken for written by the next one.
+      // As on Linux, a failed fsync marks the unwritten pages clean, so the next one skips them.
       disk.lies = true;
       try {
         await sync();
       } catch {
-        // It says so, and that is told below.
+        // This failure is expected, and the original error is thrown below.
       }
       disk.lies = false;
       throw error;
     }
     const done = await sync();
-    // Power that fails meanwhile leaves any of it.
+    // If the power fails during this wait, any part of the data may survive.
     await life.wait(1 + random.around(state.times.syncUs));
     while (state.isStalled) await life.wait(stalledUs);
     const { heldSyncs } = state;
@@ -160,7 +168,7 @@ export function diskOf(
     async lock(name) {
       await turn();
       const unlock = await disk.lock(name);
-      // A lock ends with the process that holds it, and with no other one.
+      // A lock is released when the process that holds it exits, and not when any other one does.
       if (unlock !== undefined) life.atEnd(() => void unlock());
       return unlock;
     },

@@ -1,21 +1,24 @@
 /**
- * One run of a process in a simulated world: its clocks, and whether anything still happens in it.
- * What must hold: nothing of a process that has ended happens any more, whatever it was waiting for;
- * what comes while it is stopped happens after that, in its order.
+ * One run of a simulated process: its clocks, its timers, and whether it is running, paused or has
+ * exited.
+ *
+ * Invariants:
+ * - No callback of a process runs after it has exited, whatever it was waiting for.
+ * - Events that arrive while it is paused run in order after it resumes.
  */
 import type { Clock, Timer } from '../../src/world/clock.ts';
 import type { Events, Planned } from './events.ts';
 import type { SeededRandom } from './seededRandom.ts';
 
-/** Where a machine's clocks stand, and how fast they run. */
+/** The offsets and rates of a machine's clocks. */
 export interface MachineClocks {
-  /** Of a second of the world, the machine's clocks see so many. */
+  /** The seconds that pass on the machine's clocks per simulated second. */
   rate: number;
-  /** The same of the wall clock, where it has a pace of its own. */
+  /** The rate of the wall clock, if it differs from `rate`. */
   wallRate?: number;
-  /** What the clock that only moves forward has missed. */
+  /** The time that the monotonic clock has missed. */
   stoodStillUs: number;
-  /** By how much the wall clock was set. */
+  /** The offset by which the wall clock has been adjusted. */
   setUs: number;
   /** While set, periodic timers and long timeouts that come due are collected here instead of firing. */
   postponed?: (() => void)[] | undefined;
@@ -24,12 +27,12 @@ export interface MachineClocks {
 /** Timeouts up to this length are never postponed: they include redialling a peer that restarted. */
 const shortTimeoutMs = 100;
 
-/** Between the end of a turn and the next one. */
+/** The maximum delay until the next iteration of the process's event loop. */
 const turnUsMax = 40;
 const startedMs = 1_766_000_000_000;
 
 export class ProcessLife {
-  /** The machine that it runs on. */
+  /** The machine that the process runs on. */
   readonly host: string;
   readonly beganUs: number;
   readonly clock: Clock;
@@ -71,7 +74,7 @@ export class ProcessLife {
     return startedMs + Math.floor((this.#events.nowUs * wallRate + setUs) / 1_000);
   };
 
-  /** How often anything has happened in it. */
+  /** The number of callbacks that have run in this process. */
   get turns(): number {
     return this.#turns;
   }
@@ -84,7 +87,10 @@ export class ProcessLife {
     return this.#ended;
   }
 
-  /** Of the process's own clock: one that stood still meanwhile goes on where it was. */
+  /**
+   * Starts a timer on the process's own clock. If that clock stops for a while, the timer fires
+   * correspondingly later.
+   */
   #timer(delayMs: number, run: () => void, canPostpone: boolean): Timer {
     const dueUs = this.#passedUs + delayMs * 1_000;
     let planned: Planned;
@@ -104,7 +110,7 @@ export class ProcessLife {
     return { cancel: () => planned.cancel() };
   }
 
-  /** Something happens to the process in a while, if it lives then. */
+  /** Schedules a callback in this process. It is dropped if the process has exited by then. */
   in(delayUs: number, run: () => void): Planned {
     return this.#events.in(delayUs, run, this);
   }
@@ -113,7 +119,9 @@ export class ProcessLife {
     this.now(() => planned.run?.());
   }
 
-  /** Something happens to the process now, or once it has dealt with what came before. */
+  /**
+   * Runs a callback in this process now, or queues it if the process is paused or has a backlog.
+   */
   now(run: () => void): void {
     if (this.#ended) return;
     if (this.#stopped || this.#late.length > 0) this.#late.push(run);
@@ -125,7 +133,7 @@ export class ProcessLife {
     run();
   }
 
-  /** Whoever waits for it waits for ever where the process ends. */
+  /** The promise never resolves if the process exits first. */
   wait(delayUs: number): Promise<void> {
     return new Promise((done) => this.in(delayUs, done));
   }
@@ -134,7 +142,7 @@ export class ProcessLife {
     this.#stopped = true;
   }
 
-  /** Stops the process and both its clocks. Returns a function that resumes it. */
+  /** Pauses the process and both its clocks. Returns a function that resumes it. */
   freeze(): () => void {
     const fromUs = this.#events.nowUs;
     const clocks = this.#clocks;
@@ -168,13 +176,19 @@ export class ProcessLife {
     });
   }
 
-  /** To be told once it has ended, and whether its machine is there to tell others; gives what takes that back. */
+  /**
+   * Registers a listener for the process's exit, which receives the argument of `end`. Returns a
+   * function that removes the listener.
+   */
   atEnd(told: (tells: boolean) => void): () => void {
     this.#ends.add(told);
     return () => void this.#ends.delete(told);
   }
 
-  /** `tells`: the machine goes on, and closes the links of the process. */
+  /**
+   * Terminates the process. If `tells` is set, the machine stays up and closes the process's
+   * connections.
+   */
   end(tells: boolean): void {
     if (this.#ended) return;
     this.#ended = true;

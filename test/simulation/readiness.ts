@@ -1,15 +1,18 @@
-/** Once nothing is wrong any more all nodes say that they are ready, and mend by themselves what they have found damaged. */
+/**
+ * Checks that, after the faults have ended, all nodes repair the damage that they have detected and
+ * report that they are ready.
+ */
 import { nodeHealth } from '../../src/services/node/status/nodeHealth.ts';
 import type { Until } from './events.ts';
 import type { Machine } from './machine.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';
 
 export const readyUs = 30_000_000;
-/** Between two looks: no event tells it. */
+/** Readiness is polled, because no event announces it. */
 const lookUs = 250_000;
 const none = { reasons: ['it does not run'], notes: [] };
 
-/** Waits for that; gives why one is not. */
+/** Waits for all nodes to become ready. Returns the reason if one does not. */
 export async function whyUnready(
   region: SimulatedRegion,
   until: Until,
@@ -22,7 +25,7 @@ export async function whyUnready(
   await wait();
   for (const { id, harmed, node } of unready()) {
     if (!harmed || (node?.damagedGroups.length ?? 0) > 0) continue;
-    // What a disk forgot before anybody was told of it is for the operator to see, and to wipe.
+    // A node cannot repair data loss that it has not detected, so an operator must wipe its disk.
     region.replaceDisk(id);
     await wait();
   }

@@ -1,4 +1,7 @@
-/** A table with 20 accounts and point-in-time recovery, and what tests ask of it. */
+/**
+ * Creates a table with 20 accounts and point-in-time recovery, and returns helpers for the tests
+ * that use it.
+ */
 import { bankTable as TableName, booking, createBank } from './bankCalls.ts';
 import type { Calm } from './calmRegion.ts';
 
@@ -13,7 +16,7 @@ export async function recoverableBank({ endpoints, seconds }: Calm) {
   const until = async (operation: string, request: object, text: string): Promise<void> => {
     for (let tries = 0; tries < 240; tries += 1, await seconds(0.25))
       if (JSON.stringify(await endpoints.ask(operation, request)).includes(text)) return;
-    throw new Error(`${operation} never says ${text}`);
+    throw new Error(`${operation} never returns ${text}`);
   };
   const scan = async (
     name: string,

@@ -1,4 +1,6 @@
-/** How all nodes and replicas of a simulated region stand: for whoever reads why a seed has failed. */
+/**
+ * Logs the state of every node and replica of a simulated region, to help diagnose a failing seed.
+ */
 import type { Machine } from './machine.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';
 

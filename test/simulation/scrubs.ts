@@ -1,7 +1,9 @@
 /**
- * Scrubs of a simulated region, asked for or by themselves, and what they may say. What must hold: no
- * copy is accused whose disk is as it was written, nor the archive; a copy that is waited for is read
- * exactly at the slot that was marked.
+ * Runs on-demand and periodic scrubs in a simulated region, and checks their results.
+ *
+ * Invariants:
+ * - A scrub reports no damage in the archive or in a replica whose disk is intact.
+ * - A replica that the scrub waits for is read exactly at the marked slot.
  */
 import type { Reading } from '../../src/services/replica/copyMark.ts';
 import { NodeLink } from '../../src/services/requests/nodeLink.ts';
@@ -39,7 +41,7 @@ export class Scrubs {
     });
   }
 
-  /** Each group in its turn, without end. */
+  /** Starts the periodic scrub of all groups. */
   begin(everyMs: number): void {
     const groups = (): readonly number[] => this.#region.groups;
     const told = (): void => undefined;
@@ -49,7 +51,7 @@ export class Scrubs {
     void new Scrubbing({ ...about, scrubGroup });
   }
 
-  /** All groups now. */
+  /** Scrubs all groups once, now. */
   run(): Promise<GroupScrub[]> {
     const { signal } = new AbortController();
     return Promise.all(this.#region.groups.map((group) => this.#scrubGroup(group, signal)));
@@ -77,13 +79,13 @@ export class Scrubs {
       return state === 'differs' && machines.get(node)?.harmed !== true;
     });
     if (!wrongly && scrubbed.archive.length === 0) return;
-    this.#region.wrong ??= `a scrub accuses who is right: ${JSON.stringify(scrubbed)}`;
+    this.#region.wrong ??= `a scrub reports damage in intact data: ${JSON.stringify(scrubbed)}`;
   }
 
   #hear(node: string, { group, op }: Omit<Request, 'id'>, answer: Answer): void {
     if (op.kind !== 'checksum' || typeof answer === 'string' || answer.status !== 'ok') return;
     const reading = JSON.parse(answer.value ?? '') as Reading;
     if (reading.kind !== 'dropped' || reading.applied <= op.slot) return;
-    this.#region.wrong ??= `${node} was to be read at slot ${op.slot} of group ${group}, and went on`;
+    this.#region.wrong ??= `${node} was to be read at slot ${op.slot} of group ${group}, but advanced past it`;
   }
 }

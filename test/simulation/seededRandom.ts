@@ -1,13 +1,19 @@
-/** Random numbers of a seed: the same ones in every run, on every machine. */
+/**
+ * A seeded random number generator, which gives the same sequence in every run and on every
+ * machine.
+ */
 
-/** Of 32 bits: `sfc32`, which passes the usual batteries of tests. */
+/** The 32-bit generator `sfc32`, which passes the standard statistical test suites. */
 export class SeededRandom {
   #a: number;
   #b: number;
   #c: number;
   #counter = 1;
 
-  /** `stream`: what draws more of one leaves another as it was. */
+  /**
+   * Each `stream` of a seed is an independent sequence, so using more numbers from one does not
+   * affect the others.
+   */
   constructor(seed: number, stream = 0) {
     [this.#a, this.#b, this.#c] = [seed | 0, Math.floor(seed / 2 ** 32) | 0, stream | 0];
     for (let warm = 0; warm < 15; warm += 1) this.next();
@@ -22,7 +28,7 @@ export class SeededRandom {
     return sum >>> 0;
   }
 
-  /** From 0 on, below 1. */
+  /** A uniform number in [0, 1). */
   share(): number {
     return this.next() / 2 ** 32;
   }
@@ -31,7 +37,7 @@ export class SeededRandom {
     return Math.floor(this.share() * bound);
   }
 
-  /** Both ends included. */
+  /** A uniform integer between the two bounds, inclusive. */
   between(least: number, most: number): number {
     return least + this.below(most - least + 1);
   }
@@ -44,7 +50,7 @@ export class SeededRandom {
     return all[this.below(all.length)]!;
   }
 
-  /** Often little, seldom much. */
+  /** An exponentially distributed integer with the given mean. */
   around(mean: number): number {
     return Math.round(-Math.log(1 - this.share()) * mean);
   }

@@ -1,4 +1,6 @@
-/** Simulated regions in one world, each with two endpoints, and the long ways between them. */
+/**
+ * Several regions in one simulation, each with two endpoints, and the wide-area links between them.
+ */
 import type { RegionWire } from '../../src/services/global/regionWire.ts';
 import { calmTimes } from './calmRegion.ts';
 import { Endpoints } from './endpoints.ts';
@@ -20,11 +22,11 @@ export class SeveralRegions {
   readonly events = new Events();
   readonly random: SeededRandom;
   readonly sites: readonly Site[];
-  /** What goes from the first to the second is lost: `from to`. */
+  /** The directions in which calls are lost, each written as `from to`. */
   readonly cuts = new Set<string>();
-  /** Those that the operator's file has. */
+  /** The names of the regions that the operator's config lists. */
   named: readonly string[];
-  /** Told of each call between regions that has been done, before its answer goes back. */
+  /** Called after each cross-region call has been executed, before its response is sent. */
   answering: (call: string) => void = () => undefined;
 
   constructor(names: readonly string[], seed: number) {
@@ -47,17 +49,17 @@ export class SeveralRegions {
     return new Promise((done) => this.events.in(count * 1_000_000, done));
   }
 
-  /** Gives the seconds that it took. */
+  /** Waits until the condition holds, and returns the simulated seconds that this took. */
   async until(isSo: () => boolean | Promise<boolean>): Promise<number> {
     const beganMs = this.nowMs;
     while (!(await isSo())) {
-      if (this.nowMs - beganMs > 300_000) throw new Error(`it never comes to be: ${String(isSo)}`);
+      if (this.nowMs - beganMs > 300_000) throw new Error(`the condition never becomes true: ${String(isSo)}`);
       await this.seconds(0.25);
     }
     return (this.nowMs - beganMs) / 1_000;
   }
 
-  /** From all others, both ways. */
+  /** Cuts a region off from all others, in both directions. */
   cutOff({ name }: Site): void {
     for (const other of this.named.filter((each) => each !== name))
       this.cuts.add(`${name} ${other}`).add(`${other} ${name}`);
@@ -83,7 +85,7 @@ export class SeveralRegions {
   }
 }
 
-/** Time passes as long as the work waits for it. */
+/** Runs `work` in new regions, and advances simulated time until it completes. */
 export async function inRegions<T>(
   names: readonly string[],
   work: (world: SeveralRegions, first: Site, second: Site, third: Site) => Promise<T>,
@@ -102,7 +104,7 @@ export async function inRegions<T>(
     void Promise.allSettled([done]).then(() => (isOver = true));
     await world.events.until(limitUs, () => isOver);
     const wrong = sites.flatMap(({ region, endpoints }) => region.wrong ?? endpoints.wrong ?? []);
-    if (wrong.length > 0 || !isOver) throw new Error(wrong[0] ?? 'the work does not end');
+    if (wrong.length > 0 || !isOver) throw new Error(wrong[0] ?? 'the test does not finish within its simulated time limit');
     return await done;
   } finally {
     for (const { region } of sites.toReversed()) region.end();

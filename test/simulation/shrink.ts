@@ -1,9 +1,12 @@
-/** Makes a seed that fails small: fewer faults and fewer clients, as long as it fails for the same reason. */
+/**
+ * Shrinks a failing seed by removing faults and clients for as long as it still fails for the same
+ * reason.
+ */
 import { storm } from './storm.ts';
 import type { StormResult } from './stormOptions.ts';
 import type { StormOptions } from './stormOptions.ts';
 
-/** The kind of a failure: what stands before the first colon, without its numbers. */
+/** The kind of a failure is the text before its first colon, with numbers removed. */
 const kindOf = ({ failure }: StormResult): string | undefined =>
   failure?.split(':')[0]?.replace(/\d+/g, '');
 
@@ -12,7 +15,10 @@ export interface Shrunk {
   readonly result: StormResult;
 }
 
-/** `options`: that it failed with. `limitMs`: of the real clock; what was reached by then is given. */
+/**
+ * `given` holds the options of the failing run. `limitMs` is in real time, and the smallest failure
+ * found by then is returned.
+ */
 export async function shrink(
   failed: StormResult,
   given: StormOptions,
@@ -41,7 +47,7 @@ export async function shrink(
   return best;
 }
 
-/** What shows it again. */
+/** Returns the command that reproduces a run. */
 export function commandOf({ seed, only, clients, ...o }: StormOptions): string {
   const flags = [
     `--seeds 1 --first ${seed}`,

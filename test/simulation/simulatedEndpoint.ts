@@ -1,6 +1,8 @@
 /**
- * An endpoint in a simulated world, without HTTP: a process that ends at any time and begins again. What
- * must hold: whoever asked one that has ended is not answered, and comes to know that.
+ * A simulated endpoint, without HTTP. Its process can be killed at any time and started again.
+ *
+ * Invariant: A request to an endpoint that has exited gets no response, and its caller sees the
+ * error `gone`.
  */
 import { apiErrorOf } from '../../src/api/apiErrorOf.ts';
 import { replyTo } from '../../src/api/global/answers.ts';
@@ -18,12 +20,12 @@ import type { SimulatedRegion } from './simulatedRegion.ts';
 type Json = Readonly<Record<string, unknown>>;
 
 export interface Answered {
-  /** The name of an error; `gone`: there is no answer. */
+  /** The name of the error, or `gone` if there was no response. */
   readonly error?: string;
   readonly json: Json;
 }
 
-/** Where it has groups for itself. */
+/** The initial number of partitions of a table with dedicated groups. */
 const partsOfTable = 2;
 const gone: Answered = { error: 'gone', json: {} };
 
@@ -42,25 +44,25 @@ function holdUp(steps: StepClient, life: ProcessLife, lateUs: (step: ItemStep) =
 }
 
 export class SimulatedEndpoint {
-  /** What should not have happened. */
+  /** The first unexpected error. */
   wrong: string | undefined;
-  /** By so much its wall clock is wrong. */
+  /** The offset of the endpoint's wall clock. */
   aheadMs = 0;
-  /** What each process of it is given besides, from the next start on. */
+  /** Extra service options for each process, from the next start on. */
   more: (
     life: ProcessLife,
   ) => Pick<TableServiceOptions, 'admission' | 'report' | 'kinesis' | 'regionMs'> = () => ({});
-  /** How much later than it could a step of a transaction leaves for its item, from the next start on. */
+  /** Returns the delay before a transaction step is sent to its item, from the next start on. */
   lateUs: ((step: ItemStep) => number) | undefined;
-  /** For its next start. */
+  /** The connection to other regions, from the next start on. */
   regions: RegionWire | undefined;
-  /** The time limit of its requests to the nodes, from the next start on. */
+  /** The timeout of requests to the nodes, from the next start on. */
   timeoutMs = 5_000;
-  /** Whether it runs the background workers, from the next start on. */
+  /** Whether the endpoint runs the background workers, from the next start on. */
   hasWorkers = true;
   readonly #region: SimulatedRegion;
   readonly #host: string;
-  /** Tables have groups for themselves. */
+  /** Whether tables get dedicated groups. */
   readonly #places: boolean;
   #life: ProcessLife | undefined;
   #service: TableService | undefined;
@@ -101,16 +103,16 @@ export class SimulatedEndpoint {
     if (this.hasWorkers) this.#service.begin();
   }
 
-  /** Whatever it was doing stays as it is. */
+  /** Kills the process, leaving its work unfinished. */
   kill(): void {
-    this.#region.say(`the endpoint ${this.#host} ends`);
+    this.#region.say(`the endpoint ${this.#host} is killed`);
     this.#life?.end(true);
   }
 
-  /** Nothing happens in it until what this gives is called. */
+  /** Pauses the process until the returned function is called. */
   stop(): () => void {
     const life = this.#life;
-    this.#region.say(`the endpoint ${this.#host} is stopped`);
+    this.#region.say(`the endpoint ${this.#host} is paused`);
     life?.stop();
     return () => life?.goOn();
   }
@@ -119,12 +121,12 @@ export class SimulatedEndpoint {
     return this.#life!;
   }
 
-  /** Of the process that runs now. */
+  /** The context of the current process. */
   get context(): TableService['context'] {
     return this.#service!.context;
   }
 
-  /** Gives it the report of a client; rejects where that is not taken. */
+  /** Forwards a client's availability report. Rejects if the endpoint does not accept it. */
   pass(report: object): Promise<unknown> {
     return new Promise((done, failed) => {
       if (this.#life?.ended !== false) return failed(new Error('gone'));
@@ -132,7 +134,7 @@ export class SimulatedEndpoint {
     });
   }
 
-  /** To another region; it rejects where the endpoint has ended. */
+  /** Handles a call from another region. Rejects if the endpoint has exited. */
   reply(call: string): Promise<string> {
     const [life, service] = [this.#life, this.#service];
     return new Promise((done, failed) => {

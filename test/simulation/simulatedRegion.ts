@@ -1,6 +1,6 @@
 /**
- * A region in a simulated world: the nodes, the host of log replicas and the control plane of
- * `triad`, unchanged, each a process on a machine of its own, which others end, stop and start again.
+ * A simulated region. It runs triad's unmodified storage nodes, log host and control plane, each as
+ * a process on its own simulated machine. Tests and faults kill, pause and restart these processes.
  */
 import { statePages } from '../../src/services/node/status/nodePages.ts';
 import { nodeStatuses, placedIn } from '../../src/services/node/status/nodeStatus.ts';
@@ -32,22 +32,26 @@ import type { MachineClocks } from './processLife.ts';
 import { SeededRandom } from './seededRandom.ts';
 import type { SimulatedClient } from './workload.ts';
 
+/** The latencies, sizes and limits of a simulated region. */
 export interface RegionTimes {
   readonly network: NetworkTimes;
   readonly disk: DiskTimes;
   readonly objects: ObjectTimes;
   readonly groups: number;
   readonly leaseMs: number;
-  /** Of a lease, so much may two clocks drift apart. */
+  /** The maximum drift between two clocks, as a fraction of a lease. */
   readonly driftShare: number;
   readonly limits: Limits;
-  /** Of each control plane: when a node that is silent has failed; undefined: as usual. */
+  /**
+   * One entry for each control plane, with the time after which it considers a silent node failed.
+   * Undefined selects the default.
+   */
   readonly healers: readonly { readonly failedMs: number | undefined }[];
-  /** Of each node's clocks. */
+  /** The clock rate of each node. */
   readonly rates: readonly number[];
-  /** Nodes that were taken away: they are listed, and have no machine. */
+  /** Decommissioned nodes, which are listed in the config but have no machine. */
   readonly left?: readonly string[];
-  /** The zone of the log host. Default: one of its own. */
+  /** The zone of the log host. By default it has its own. */
   readonly logZone?: string;
   /** The zone of the spare node. Default: that of the first storage node. */
   readonly spareZone?: string;
@@ -56,7 +60,7 @@ export interface RegionTimes {
 export const storageNodes = ['n1', 'n2', 'n3'] as const;
 export const hosts = [...storageNodes, 'l1'] as const;
 
-/** A storage node to which replicas may move; no fault befalls it. */
+/** A storage node to which replicas may move. No fault targets it. */
 export const spareNode = 'n4';
 
 export function configOf(
@@ -85,9 +89,9 @@ export function configOf(
   });
 }
 
-/** Between the end of a process that could not go on and the next start. */
+/** The delay before a crashed process is restarted. */
 const restartUs = 1_000_000;
-/** Whoever is asked to end has ended by then. */
+/** A graceful shutdown must complete within this time. */
 const closedUs = 30_000_000;
 const lookUs = 1_000_000;
 
@@ -99,11 +103,11 @@ export class SimulatedRegion {
   readonly network: Network;
   readonly objects: Objects;
   readonly machines: ReadonlyMap<string, Machine>;
-  /** The processes that replace members. */
+  /** The control planes, which replace failed members. */
   readonly controls: ControlPlane[] = [];
-  /** What happened, for who reads it. */
+  /** The event log, for diagnosing failures. */
   readonly said: Said[] = [];
-  /** A node cannot go on, and nothing was wrong with its disk. */
+  /** The first failure found, such as a node that crashed although its disk was intact. */
   wrong: string | undefined;
   readonly pages: Pages;
   readonly #random: SeededRandom;
@@ -111,7 +115,10 @@ export class SimulatedRegion {
   readonly #restore: () => void;
   #startsOfAll = 0;
 
-  /** `isWide`: it has one storage node more than each group has members. `events`: shared with other regions. */
+  /**
+   * If `isWide` is set, the region has a spare storage node. Several regions can share one `events`
+   * queue.
+   */
   constructor(seed: number, times: RegionTimes, isWide = false, events = new Events()) {
     this.events = events;
     const names = new SeededRandom(seed, 1);
@@ -136,7 +143,10 @@ export class SimulatedRegion {
     return this.machines.get(id)!;
   }
 
-  /** The node that leads the first group, or did so last as far as anybody knows. */
+  /**
+   * The node that leads the first group in the highest round, or the first storage node if there is
+   * no leader.
+   */
   get leader(): string {
     const running = [...this.machines.values()].filter(({ runs }) => runs);
     const states = running.flatMap(({ id, node }) => {
@@ -156,7 +166,7 @@ export class SimulatedRegion {
     return life;
   }
 
-  /** The node's process begins; it is ready when it is. */
+  /** Starts the node's process, without waiting for it to become ready. */
   start(id: string): void {
     const machine = this.machine(id);
     if (machine.closing) machine.life!.atEnd(() => this.events.in(1, () => this.start(id)));
@@ -168,7 +178,10 @@ export class SimulatedRegion {
     this.#run(machine, life).catch((error: unknown) => this.#failed(machine, life, error));
   }
 
-  /** Not once all were started meanwhile: whoever is down after that was ended on purpose. */
+  /**
+   * Starts a node after a delay. `startAll` cancels this, because a node that is down after that
+   * call was stopped on purpose.
+   */
   startIn(inUs: number, id: string): void {
     const starts = this.#startsOfAll;
     this.events.in(inUs, () => {
@@ -235,7 +248,7 @@ export class SimulatedRegion {
         this.say(`${id} restarts: ${why}`);
         if (this.close(id)) this.start(id);
       },
-      refused: (why) => this.say(`${id} does not hear another node: ${why}`),
+      refused: (why) => this.say(`${id} rejects another node: ${why}`),
       damaged: (group, error) => {
         this.say(`${id}: group ${group} is damaged: ${error.message}`);
         machine.damaged.add(group);
@@ -244,7 +257,9 @@ export class SimulatedRegion {
     });
   }
 
-  /** A second process on the folder of a node must be refused, and change nothing. */
+  /**
+   * Starts a second process on a node's folder. It must fail to start, and must not write anything.
+   */
   startTwice(id: string): boolean {
     const machine = this.machine(id);
     if (!machine.runs || machine.node === undefined) return false;
@@ -271,10 +286,10 @@ export class SimulatedRegion {
     this.said.push({ atUs: this.events.nowUs, what });
   }
 
-  /** A process that cannot go on ends, and is started again as an init system does. */
+  /** Handles a fatal error: the process exits and is restarted, as an init system would do. */
   #failed(machine: Machine, life: ProcessLife, error: unknown): void {
     if (life.ended) return;
-    this.say(`${machine.id} cannot go on: ${String(error)}`);
+    this.say(`${machine.id} cannot continue: ${String(error)}`);
     this.kill(machine.id);
     const wasTaken = machine.intruders.size > 0 || machine.takenUs >= life.beganUs;
     const isTaken = error instanceof LogInUse && wasTaken;
@@ -286,14 +301,14 @@ export class SimulatedRegion {
       this.say(`${machine.id} is wiped`);
       machine.wipe();
     } else if (!isPassing) {
-      this.wrong ??= `${machine.id} cannot go on: ${error instanceof Error ? error.stack : String(error)}`;
+      this.wrong ??= `${machine.id} cannot continue: ${error instanceof Error ? error.stack : String(error)}`;
     }
     this.events.in(restartUs, () => {
       if (machine.life === life) this.start(machine.id);
     });
   }
 
-  /** As an operator does it: stopped, wiped, and started again. */
+  /** Stops, wipes and restarts a node, as an operator would. */
   replaceDisk(id: string): void {
     this.say(`${id} is wiped`);
     this.kill(id);
@@ -302,8 +317,9 @@ export class SimulatedRegion {
   }
 
   /**
-   * Whether one machine's disk may lose what it has synced: as an operator may wipe one, while all
-   * nodes are there and say that they are ready. Until they say so again no other one may.
+   * Returns whether this machine's disk may lose synced data now, and if so marks it as the damaged
+   * one. As when an operator wipes a disk, all nodes must be ready, so no other disk can be damaged
+   * until they are ready again.
    */
   mayHarm(id: string): boolean {
     const all = [...this.machines.values()];
@@ -312,7 +328,10 @@ export class SimulatedRegion {
     return true;
   }
 
-  /** As on SIGTERM: what is under way ends first. Gives whether there was anybody to ask. */
+  /**
+   * Shuts a node down gracefully, as on SIGTERM. Returns false if it is not running or is already
+   * shutting down.
+   */
   close(id: string): boolean {
     const machine = this.machine(id);
     const { node, life } = machine;
@@ -321,9 +340,9 @@ export class SimulatedRegion {
     let leftUs = closedUs;
     const look = (): void => {
       if (life.ended) return;
-      // While it is stopped it cannot do anything about it.
+      // Time during which the process is paused does not count.
       if (!life.stopped) leftUs -= lookUs;
-      if (leftUs <= 0) this.wrong ??= `${id} does not end in ${closedUs / 1e6} s`;
+      if (leftUs <= 0) this.wrong ??= `${id} does not shut down in ${closedUs / 1e6} s`;
       else this.events.in(lookUs, look);
     };
     this.events.in(lookUs, look);
@@ -331,18 +350,18 @@ export class SimulatedRegion {
       if (machine.life === life) this.kill(id);
     };
     life.atEnd(() => (machine.closing = false));
-    // What fails now has failed before, and was told.
+    // An error during shutdown repeats one that has already been reported.
     node.close().then(closed, closed);
     return true;
   }
 
-  /** The process ends; its machine goes on, and what it has in its caches. */
+  /** Kills the process. Its machine stays up and keeps its page cache. */
   kill(id: string): void {
     const machine = this.machine(id);
     machine.life?.end(true);
   }
 
-  /** The machine stops at once; what was not synced may be there or not. */
+  /** Cuts the machine's power. Unsynced data may or may not survive. */
   powerOff(id: string, survives = (): boolean => this.#random.chance(0.5)): void {
     const machine = this.machine(id);
     for (const life of [machine.life, ...machine.intruders]) life?.end(false);
@@ -352,7 +371,7 @@ export class SimulatedRegion {
     machine.tables.stopped(this.#random);
   }
 
-  /** The part of each control plane that changes anything. */
+  /** Starts the control planes. */
   startHealers(): void {
     for (const { failedMs } of this.times.healers) this.#startHealer(failedMs);
   }
@@ -360,18 +379,21 @@ export class SimulatedRegion {
   #startHealer(failedMs: number | undefined): void {
     const life = this.lifeOn('control');
     const [wire, pages] = [this.network.wireOf(life), this.pages];
-    const say = (what: string): void => this.say(what);
-    const about = { region: this.config, wire, pages, failedMs, say };
+    const log = (what: string): void => this.say(what);
+    const about = { region: this.config, wire, pages, failedMs, log };
     this.controls.push(new ControlPlane(life, about));
   }
 
-  /** Somebody asks a control plane to look at the groups of tables. */
+  /**
+   * Asks a control plane, on behalf of the process `by`, to reconcile the dedicated groups of
+   * tables.
+   */
   wakePlacing(by: ProcessLife): void {
     const ask = this.pages.fetcherOf(by);
     ask(this.config.control, '/placing').catch(() => undefined);
   }
 
-  /** The numbers of all groups that there are. */
+  /** The numbers of all existing groups. */
   get groups(): readonly number[] {
     const numbers = new Set(this.config.groups.map(({ number }) => number));
     for (const { node } of this.machines.values())
@@ -379,7 +401,7 @@ export class SimulatedRegion {
     return [...numbers];
   }
 
-  /** `config`: what it was told of the region. */
+  /** Creates a client in a new process. `config` is the client's view of the region. */
   clientOn(host: string, timeoutMs: number, config = this.config): SimulatedClient {
     const life = this.lifeOn(host);
     const { nodes, groups, region } = config;
@@ -388,7 +410,7 @@ export class SimulatedRegion {
     return { client: new Client(nodes, groups.length, options), life, timeoutMs };
   }
 
-  /** Nothing happens in this world any more. */
+  /** Terminates all processes, and restores the real source of randomness. */
   end(): void {
     for (const life of this.#lives) life.end(false);
     this.#restore();

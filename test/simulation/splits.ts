@@ -1,11 +1,13 @@
-/** Groups of a table in a simulated region split, wherever that is, as long as others work. */
+/**
+ * Splits the groups of a table in a simulated region at random key hashes while a workload runs.
+ */
 import { placeAfter } from '../../src/storage/placement.ts';
 import { SeededRandom } from './seededRandom.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';
 
 const splitsMax = 8;
 const pausesUs = [200_000, 1_000_000, 5_000_000] as const;
-/** Of all places, as far apart as groups split. */
+/** Split points are chosen from this many equal parts of the key hash space. */
 const shares = 1_000;
 
 export interface SplitsOptions {
@@ -17,7 +19,7 @@ export interface SplitsOptions {
   readonly isRapid?: boolean;
 }
 
-/** Whether a group has split. */
+/** Attempts a split at a random key hash, and returns whether it succeeded. */
 export function splitAnywhere(
   region: SimulatedRegion,
   random: SeededRandom,

@@ -1,7 +1,10 @@
 /**
- * One seed: a region that begins, clients, faults; then all is mended, and every key has to be served
- * within a bound. What must hold: no acknowledged write is lost, no strong read is stale, whatever the
- * faults were; the same seed gives the same digest.
+ * Runs the simulation of one seed. It starts a region and its clients, injects faults, ends them
+ * all, and then requires every key to be served within a time limit.
+ *
+ * Invariants:
+ * - Whatever the faults were, no acknowledged write is lost and no consistent read is stale.
+ * - The same seed gives the same digest.
  */
 import { dayMs } from '../../src/services/scrub/scrubbing.ts';
 import type { GroupScrub } from '../../src/services/scrub/scrubGroup.ts';
@@ -42,19 +45,24 @@ import { Workload } from './workload.ts';
 import type { KeyClient, SimulatedClient } from './workload.ts';
 
 const clientsCount = 10;
-/** Between two calls of a client, on average, where groups split. */
+/** The mean pause between a client's calls in runs with splits. */
 const busyUs = 5_000;
-/** During the faults, about. */
+/** The approximate limit on each client's calls during the faults. */
 const callsOfClient = 200;
-/** Once nothing is wrong any more, all keys are served within this time. */
+/** After the faults end, all keys must be served within this time. */
 const servedUs = 10_000_000;
-/** A scrub that is asked for then is done within this one, and so is the last call of a client. */
+/**
+ * After the faults end, a requested scrub and each client's last call must finish within this time.
+ */
 const doneUs = 120_000_000;
-/** While clients write, as long as it takes to scrub a few keys. */
+/** How long a scrub runs while clients still write. It is enough to scrub a few keys. */
 const scrubUs = 1_500_000;
-/** So many times it is looked whether replicas have come to rest. */
+/** How many times the final scrub is retried while replicas are still moving. */
 const movesMax = 5;
-/** Ambushes cause many retries. With so few tokens remembered, some arrive after theirs is evicted. */
+/**
+ * Triggered faults cause many retries. With so few idempotency tokens remembered, some retries
+ * arrive after their token is evicted.
+ */
 const ambushTokens = 20;
 
 function workloadOf({ transactions, tables, bulk }: StormOptions) {
@@ -80,11 +88,11 @@ class Storm {
   readonly #workload: Workload;
   readonly #keys: readonly string[];
   readonly #clients: readonly SimulatedClient[];
-  /** The same, as they know the keys. */
+  /** The key-value interface of each client, which goes through a table in runs with splits. */
   readonly #holders: readonly KeyClient[];
   readonly #placed: PlacedKeys | undefined;
   readonly #tables: TableWorkload | BankWorkload | BulkWorkload | undefined;
-  /** How long there are any. */
+  /** The length of the fault phase. */
   readonly #faultsUs: number;
   readonly faults: readonly Fault[];
   readonly traffic: TrafficWatch | undefined;
@@ -117,7 +125,7 @@ class Storm {
       this.#placed = new PlacedKeys(region, this.#isBrief ? new SeededRandom(seed, 20) : undefined);
     const { events, network } = this.#region;
     if (flew !== undefined) {
-      network.flew = (flight) => flew({ ...flight, cameUs: events.nowUs });
+      network.flew = (flight) => flew({ ...flight, arrivedUs: events.nowUs });
     }
     this.#keys = Array.from(
       { length: random.between(2, 12) * (isPlaced ? 4 : 1) },
@@ -128,14 +136,14 @@ class Storm {
       ? afterAmbushes(new SeededRandom(seed, 21), o.ambush, drawn)
       : drawn;
     this.#faultsUs = untilUs;
-    // What lasts longer is not looked at more often.
+    // A longer run has longer pauses between calls, so that its history stays small.
     const rests = this.#isBrief ? [30_000, 60_000, 150_000] : [50_000, 200_000, 1_000_000];
     const calmUs = Math.max(random.pick(rests), untilUs / callsOfClient);
     const restUs = o.restUs ?? (isPlaced && !this.#isBrief ? busyUs : calmUs);
     const own = new SeededRandom(seed, 5);
     this.#own = own;
     const repeats = random.chance(0.25);
-    // Large ones are torn where a write to the disk is cut short.
+    // Large values are torn when a disk write is cut short.
     const valueBytes = o.valueBytes ?? random.pick([0, 0, 200, 700, 2_000]);
     const values = { repeats, valueBytes, deletes: this.#isBrief ? 0.15 : 0 };
     const world = { events, random: own, rates: this.#region.times.rates };
@@ -147,7 +155,7 @@ class Storm {
     this.#scrubs = new Scrubs(this.#region);
     this.#underWrites = new Scrubs(this.#region);
     this.#scrubsMs = random.pick([2_000, dayMs, dayMs]);
-    // They are on the last hosts of clients, which faults cut off as the others.
+    // The endpoints run on the last client hosts, so faults cut them off like other clients.
     const hosts = clientHosts.slice(-2);
     this.#tables =
       Tables &&
@@ -193,7 +201,7 @@ class Storm {
       unhandled(error);
     } finally {
       region.end();
-      // Both wrap the same method, so they end in the reverse order of their creation.
+      // Both wrap the same method, so they are removed in the reverse order of their creation.
       this.#storage?.end();
       this.traffic?.end();
       process.off('unhandledRejection', unhandled);
@@ -206,12 +214,12 @@ class Storm {
     const { said } = region;
     const checks = this.#storage?.counts;
     const splits = region.controls.reduce((sum, control) => sum + control.splits, 0);
-    const told = { digest, simulatedMs, events: count, happened, history, said, checks };
+    const told = { digest, simulatedMs, events: count, happened, history, checks };
     const seen = { ...told, splits, ...watch.seen, deviation: this.#director?.deviation };
-    return { failure, failedUs, ...seen, servedMs: this.#servedMs, readyMs: this.#readyMs };
+    return { failure, failedUs, said, ...seen, servedMs: this.#servedMs, readyMs: this.#readyMs };
   }
 
-  /** The first reason counts. */
+  /** Records a failure. Only the first one is kept. */
   #fail(why: string | undefined, atUs = this.#region.events.nowUs): void {
     if (why === undefined || this.#failure !== undefined) return;
     this.#failure = why;
@@ -219,13 +227,16 @@ class Storm {
     this.#failedUs = atUs;
   }
 
-  /** Lets the world go on for a while, or until something is so; or until all has failed. */
+  /**
+   * Advances the simulation for the given time, until the condition holds, or until the run has
+   * failed.
+   */
   #until(forUs: number, isOver: () => boolean = () => false): Promise<void> {
     const { events } = this.#region;
     return events.until(events.nowUs + forUs, () => this.#failure !== undefined || isOver());
   }
 
-  /** Each gives what is wrong at its end. */
+  /** The phases of a run, in order. Each returns a failure or undefined. */
   readonly #phases: readonly (() => Promise<string | undefined>)[] = [
     async () => {
       this.#region.startAll();
@@ -236,14 +247,14 @@ class Storm {
       if (this.#tables !== undefined && 'prepare' in this.#tables)
         await this.#awaited(this.#tables.prepare());
       await this.#until(doneUs, () => this.#placed?.isThere !== false);
-      // The faults are to meet the state in which the behaviour ended.
-      return this.#director ? undefined : this.#served('the region does not begin');
+      // After a behaviour the faults start at once, so that they hit the state in which it ended.
+      return this.#director ? undefined : this.#served('the region does not start serving');
     },
     async () =>
       this.#isAimed ? closeCalls(this.#region, this.#seed, this.#until.bind(this)) : undefined,
     async () => {
       this.#clients.forEach((each, i) => void this.#workload.run(`c${i}`, this.#holders[i]!, each));
-      this.#tables?.begin();
+      this.#tables?.start();
       const [region, isOver] = [this.#region, (): boolean => this.#isMended];
       const splitting =
         this.#placed &&
@@ -263,7 +274,8 @@ class Storm {
       return wrong;
     },
     async () => {
-      // Of copies that go on: who is read at another slot than the others is accused.
+      // Scrubs while writes continue. A replica that is read at a different slot from the others
+      // shows up as a false difference.
       void this.#underWrites.run();
       await this.#until(this.#isBrief ? scrubUs / 5 : scrubUs);
       this.#underWrites.end();
@@ -323,7 +335,8 @@ class Storm {
       const befall = (host: string): void => {
         if (!this.#isMended) this.#befall(fault, host);
       };
-      // Nothing happens to a process in the middle of what it does.
+      // A fault must not interrupt a process in the middle of a callback, so one triggered by a
+      // send is deferred.
       const spring = (_: string, host: string): void =>
         trigger.sends ? void events.in(0, () => befall(host)) : befall(host);
       const disarm = network.traps.arm({ ...trigger, node, spring });
@@ -346,7 +359,7 @@ class Storm {
   }
 
   #mend(): void {
-    this.#region.say('all is mended');
+    this.#region.say('all faults have ended');
     this.#mendedUs = this.#region.events.nowUs;
     this.#isMended = true;
     for (const end of this.#ends) end();
@@ -355,7 +368,9 @@ class Storm {
     objects.times = { ...objects.calm, failing: 0 };
   }
 
-  /** Every key is written and read by somebody within the bound; else what is not. */
+  /**
+   * Writes and reads every key. Returns a failure that lists the keys that were not served in time.
+   */
   async #served(what: string, withinUs = servedUs): Promise<string | undefined> {
     const open = new Set(this.#keys);
     const [client, { life }] = [this.#holders[0]!, this.#clients[0]!];
@@ -371,7 +386,8 @@ class Storm {
     };
     for (const key of this.#keys) void serve(key);
     await this.#until(withinUs, () => open.size === 0);
-    // With one disk lost and another one's log in doubt, no program can know that all is there.
+    // If one disk is lost and another's log is in doubt, the nodes cannot know that no data is
+    // missing, so an operator must step in.
     const isLost = (node: string): boolean => this.#region.machine(node).harmed;
     if (open.size > 0 && proceedWithout(this.#region, isLost))
       await this.#until(withinUs, () => open.size === 0);
@@ -382,7 +398,10 @@ class Storm {
     return whyUnready(this.#region, this.#until.bind(this));
   }
 
-  /** Lets the world go on until some work is done; undefined: it takes too long. */
+  /**
+   * Advances the simulation until `work` completes. If that takes too long, it fails the run and
+   * returns undefined.
+   */
   async #awaited<T>(work: Promise<T>, what = 'answer of an endpoint'): Promise<T | undefined> {
     let done: { readonly value: T } | undefined;
     void work.then((value) => (done = { value }));
@@ -398,15 +417,15 @@ class Storm {
 
   async #evenTables(): Promise<string | undefined> {
     const tables = this.#tables;
-    return tables && ((await this.#awaited(tables.uneven())) ?? tables.judge());
+    return tables && ((await this.#awaited(tables.checkConvergence())) ?? tables.judge());
   }
 
-  /** All copies are one another's equals, and what the archive gives. */
+  /** Checks that all replicas are equal to each other and to the copy rebuilt from the archive. */
   async #scrubbed(): Promise<string | undefined> {
     const scrub = async (): Promise<GroupScrub | undefined> =>
       (await this.#scrub())?.find(({ verdict }) => verdict !== 'equal');
     let wrong = await scrub();
-    // Replicas may move to other nodes still.
+    // Replicas may still be moving to other nodes.
     for (let i = 0; this.#placed && wrong?.verdict === 'partial' && i < movesMax; i += 1) {
       await this.#until(readyUs);
       wrong = await scrub();
@@ -414,31 +433,40 @@ class Storm {
     return wrong && `the scrub finds a difference: ${JSON.stringify(wrong)}`;
   }
 
-  /** A scrub accuses the copy with an item that has changed on its disk, and it is built anew. */
+  /**
+   * Corrupts an item on one disk, and checks that a scrub detects it and that the replica is
+   * rebuilt.
+   */
   async #foundRotten(): Promise<string | undefined> {
     const node = storageNodes[this.#keys.length % storageNodes.length]!;
-    // What was applied last is not on the disk yet, and would be written over what changes there.
+    // Waits for the latest writes to reach the disk, because they would overwrite the corruption.
     await this.#until(2 * usualLimits.commitMs * 1_000);
-    // Members may be replaced late: it was decided while they were away.
+    // Some node may not be ready, because a replacement that was decided during its outage can take
+    // effect late.
     if (!this.#region.mayHarm(node)) return undefined;
     const group = this.#region.machine(node).tables.rotItem(this.#own);
     if (group === undefined) return undefined;
-    this.#region.say(`${node}: an item of group ${group} has changed on its disk`);
+    this.#region.say(`${node}: an item of group ${group} is corrupted on its disk`);
     const { damaged } = this.#region.machine(node);
     damaged.clear();
     const scrubbed = await this.#scrub();
-    // It may be given up by the time that all copies are seen at one slot. That nobody else is accused
-    // is seen to by whoever scrubs.
-    // The items of a group that has split may lie under the number of another one.
-    // And where one has just split, what had changed may be written anew, or have left with its replica.
+    // Any damage report from the node counts, and not the scrub's result, for these reasons:
+    // - The node may drop the replica before the scrub has read all copies at one slot.
+    // - After a split, a group's items may be stored under another group's number.
+    // - Just after a split, the corrupt item may have been rewritten or moved away with its
+    //   replica.
+    // The scrub runner checks that no intact replica is blamed.
     if (damaged.size > 0 || this.#placed !== undefined) return this.#ready();
-    // The records of tables that are made or deleted are written anew at any time.
+    // The records of tables that are being created or deleted may be rewritten at any time, which
+    // removes the corruption.
     await this.#until(2 * usualLimits.commitMs * 1_000);
     if (!this.#region.machine(node).tables.isRotten) return this.#ready();
-    return `the scrub does not find what has changed: ${JSON.stringify(scrubbed)}`;
+    return `the scrub does not find the corrupted item: ${JSON.stringify(scrubbed)}`;
   }
 
-  /** A node loses its disk while the table is large, so that its replicas are copied in many pieces. */
+  /**
+   * Wipes a node's disk while the table is large, so that its replicas are copied in many chunks.
+   */
   async #rebuilt(): Promise<string | undefined> {
     if (!(this.#tables instanceof BulkWorkload)) return undefined;
     const node = this.#own.pick(storageNodes);
@@ -451,20 +479,20 @@ class Storm {
     const rests = (group: number): boolean => isAtRest(group, [...machines.values()]);
     await this.#until(servedUs, () => groups.every(rests));
     const open = groups.find((group) => !rests(group));
-    return open === undefined ? open : `group ${open} does not come to rest`;
+    return open === undefined ? open : `group ${open} does not become quiescent`;
   }
 
-  /** Drills know of the groups of the config alone. */
+  /** Drills know only the groups in the config, so runs with tables skip them. */
   async #drilled(): Promise<string | undefined> {
     if (this.#tables !== undefined || this.#placed !== undefined) return undefined;
     return drill(this.#region, this.#seed, this.#until.bind(this));
   }
 
-  /** Any one node may go: the others serve. */
+  /** Checks that the region still serves after any one node is lost. */
   #withoutOne(): Promise<string | undefined> {
     const node = this.#own.pick(storageNodes);
     this.#region.powerOff(node);
-    // The others elect a leader, and once more when the one that is gone was replaced.
+    // The other nodes elect a leader, and do so again after the lost node has been replaced.
     const leasesUs = 5 * this.#region.config.leaseMs * 1_000;
     return this.#served(`not served without ${node}`, servedUs + leasesUs);
   }

@@ -1,4 +1,7 @@
-/** What one seed runs with, beside all that it draws, and what comes of it. */
+/**
+ * The options and the result of one simulation run. The seed determines everything that the options
+ * leave open.
+ */
 import type { Deviation, ModelBehaviour } from 'bisim';
 import type { Operation } from '../../conformance/history.ts';
 import type { Flight, Said } from './diagram.ts';
@@ -10,18 +13,24 @@ import type { TrafficWatch } from './traffic/trafficWatch.ts';
 
 export interface StormOptions {
   readonly seed: number;
-  /** Of the seed's faults, by their places: those that happen; all unless given. */
+  /** The indexes of the seed's faults to inject. Default: all of them. */
   readonly only?: readonly number[];
   readonly clients?: number;
-  /** Clients of DynamoDB are there too. */
+  /** Adds DynamoDB clients. */
   readonly tables?: boolean;
-  /** Or those of a bank, with transactions: these are held to their spec, see transactionStep. */
+  /**
+   * Adds the bank workload instead. Its transaction steps are checked against their spec: see
+   * transactionStep.
+   */
   readonly transactions?: boolean;
-  /** Their table has groups for itself, which split. */
+  /** Gives the workload's table dedicated groups, which split. */
   readonly splits?: boolean;
   /** Each step of a replica is checked against the specs, and all traffic against the chosen logs. */
   readonly held?: boolean;
-  /** Before its faults the region goes through close calls; see drills/closeCalls.ts, and laterIndex.ts for tables. */
+  /**
+   * Before the random faults, provokes specific races: see drills/closeCalls.ts, and laterIndex.ts
+   * for tables.
+   */
   readonly aimed?: boolean;
   /** Runs disasters/disasters.ts instead, which takes no other option. */
   readonly disasters?: boolean;
@@ -33,47 +42,48 @@ export interface StormOptions {
   readonly bulk?: boolean;
   /** Only these faults happen, to any node or the leader. Default: a subset chosen by the seed. */
   readonly faultKinds?: readonly FaultKind[];
-  /** The seed's faults are preceded by short ones that wait for certain messages. */
+  /** Precedes the seed's faults with short ones that are triggered by certain messages. */
   readonly ambush?: Ambush;
   /** The mean pause between two calls of a native client. Default: chosen by the seed. */
   readonly restUs?: number;
   /** The size of the native clients' values. Default: chosen by the seed, at most 2 KB. */
   readonly valueBytes?: number;
-  /** Called before the nodes start. Negative controls use it to plant a fault. */
+  /** Called before the nodes start. Negative controls use it to inject a fault. */
   readonly prepare?: (region: SimulatedRegion) => void;
-  /** Told of every frame. */
+  /** Called for every frame that crosses the network. */
   readonly flew?: (flight: Flight) => void;
 }
 
 export interface StormResult {
   readonly seed: number;
-  /** What must not be; undefined: all is as it should be. */
+  /** The first violation found, or undefined if the run passed. */
   readonly failure: string | undefined;
-  /** When that was seen. */
+  /** The simulated time of the failure. */
   readonly failedUs: number;
-  /** Of all that happened. */
+  /** A hash of all events of the run. */
   readonly digest: string;
   readonly simulatedMs: number;
   readonly events: number;
   readonly faults: readonly Fault[];
-  /** Of the faults, those that befell anybody. */
+  /** The kinds of the faults that took effect. */
   readonly happened: readonly (FaultKind | DisasterKind)[];
   readonly leaders: number;
-  /** Of members. */
+  /** The number of membership changes. */
   readonly changes: number;
   readonly splits: number;
-  /** From the end of the faults until every key was served again. */
+  /** The time from the end of the faults until every key was served again. */
   readonly servedMs: number;
-  /** And until every node was ready. */
+  /** The time from the end of the faults until every node was ready. */
   readonly readyMs: number;
-  /** Steps that were held to each spec. */
+  /** The number of steps that were checked against each spec. */
   readonly held: HeldSteps['counts'];
   /** What the checks of the traffic covered, if steps were checked too. */
   readonly traffic?: TrafficWatch['counts'] | undefined;
-  /** How often each check of storage/storageWatch.ts was made. */
+  /** How many times each check of storage/storageWatch.ts ran. */
   readonly checks?: Readonly<Record<string, number>> | undefined;
   /** The first step of the behaviour that the nodes did not take. */
   readonly deviation?: Deviation | undefined;
   readonly history: readonly Operation[];
+  /** The event log. */
   readonly said: readonly Said[];
 }

@@ -1,4 +1,4 @@
-/** A client that reads a whole stream as AWS tells it to: each shard after its parent. */
+/** A client that reads a whole stream as AWS documents it, with each shard after its parent. */
 type Json = Readonly<Record<string, unknown>>;
 
 export interface Changed<Item> {
@@ -16,10 +16,13 @@ export class StreamReader<Item> {
   readonly records: Changed<Item>[] = [];
   readonly #ask: (operation: string, request: object) => Promise<Json>;
   readonly #arn: string;
-  /** Undefined, of a shard that is there: it is read to its end. */
+  /**
+   * The next iterator of each shard. An entry whose value is undefined marks a shard that has been
+   * read to its end.
+   */
   readonly #iterators = new Map<string, unknown>();
 
-  /** `ask`: tries until it is answered. */
+  /** `ask` must retry until it gets a response. */
   constructor(ask: (operation: string, request: object) => Promise<Json>, arn: string) {
     this.#ask = ask;
     this.#arn = arn;
@@ -29,7 +32,10 @@ export class StreamReader<Item> {
     return this.#iterators.has(shard) && this.#iterators.get(shard) === undefined;
   }
 
-  /** A page of each shard that is due, the newest first; false: there was nothing new. */
+  /**
+   * Reads one page from each shard whose parent is finished, newest shard first. Returns false if
+   * there was nothing new.
+   */
   async round(Limit: number): Promise<boolean> {
     const { StreamDescription } = await this.#ask('DescribeStream', { StreamArn: this.#arn });
     let isMore = false;
@@ -51,13 +57,16 @@ export class StreamReader<Item> {
     return isMore;
   }
 
-  /** Of a stream with both images: each record goes on from the one before, and the last ones are the table. */
+  /**
+   * Checks a stream that has both images. Each record's old image must equal the item's previous
+   * new image, and the last images must equal the table.
+   */
   judge(table: readonly Item[]): string | undefined {
     const items = new Map<string, string | undefined>();
     for (const { dynamodb } of this.records) {
       const [key, before] = [JSON.stringify(dynamodb.Keys), JSON.stringify(dynamodb.OldImage)];
       if (before !== items.get(key))
-        return `the stream goes on from ${before}, and had ${items.get(key)}`;
+        return `a stream record has the old image ${before}, but the previous new image was ${items.get(key)}`;
       items.set(key, JSON.stringify(dynamodb.NewImage));
     }
     const told = [...items.values()].filter(Boolean).sort().join();

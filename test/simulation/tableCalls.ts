@@ -1,4 +1,7 @@
-/** Calls as a client of DynamoDB makes them, and what it reads from the answers. */
+/**
+ * Translates the calls of the table model into DynamoDB requests, and their responses into the
+ * model's results.
+ */
 import { done, itemsText, itemText } from './tableModel.ts';
 import type { Call, Item } from './tableModel.ts';
 
@@ -101,7 +104,7 @@ export const table: Json = {
   GlobalSecondaryIndexes: [{ IndexName: 'global', KeySchema: [key('g', 'HASH')], ...whole }],
 };
 
-/** It comes and goes while the table is written to. */
+/** The index that is repeatedly created and deleted while the table is being written. */
 export const laterIndex = 'later';
 export const makeLater: Json = {
   TableName,

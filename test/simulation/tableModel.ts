@@ -1,30 +1,33 @@
 /**
- * A table as it should be: the items of one partition key in memory, and what each call does to them.
- * Written without any of the database's own code, so that both can be held to one another.
+ * A reference model of a table: the items of one partition key in memory, and the effect of each
+ * call on them. It shares no code with the database, so that each can be checked against the other.
  */
 import type { Model, Operation } from '../../conformance/history.ts';
 
 export interface Item {
-  /** Its sort key. */
+  /** The sort key. */
   readonly s: number;
-  /** By which a global index has it; undefined: it has no entry there. */
+  /** The key of the global index. If it is undefined, the item has no entry there. */
   readonly g?: string | undefined;
-  /** By which a local index has it. */
+  /** The sort key of the local index. */
   readonly n: number;
-  /** Of the write that left it so: no two are alike. */
+  /** A unique value that identifies the last write of the item. */
   readonly v: string;
 }
 
 export type Call =
-  /** `seen`: the item must have been left so by that write, null for no item; undefined: whatever it is. */
+  /**
+   * `seen` is the condition: the item's `v` must equal it, or the item must be absent if it is
+   * null. Undefined means no condition.
+   */
   | { readonly kind: 'put'; readonly item: Item; readonly seen?: string | null | undefined }
-  /** `n` is one more, or 1; the rest is set. */
+  /** Increments `n`, starting from 0, and sets the other attributes. */
   | { readonly kind: 'update'; readonly item: Omit<Item, 'n'> }
   | { readonly kind: 'delete'; readonly s: number }
   | { readonly kind: 'get'; readonly s: number }
-  /** All items, by their sort keys or by `n`. */
+  /** Returns all items, ordered by their sort keys or by `n`. */
   | { readonly kind: 'query'; readonly by: 's' | 'n'; readonly isReverse: boolean }
-  /** A Scan of the table. Its items with this partition key are read together, in their order. */
+  /** A Scan of the table, which reads the items of this partition key together and in order. */
   | { readonly kind: 'scan' };
 
 type Items = Readonly<Record<string, Item>>;
@@ -39,7 +42,7 @@ const without = (items: Items, s: number): Items =>
 
 interface Done {
   readonly items: Items;
-  /** What its client is told. */
+  /** The result that the client receives. */
   readonly told: string;
 }
 
@@ -74,7 +77,10 @@ export function called(items: Items, call: Call): Done {
 
 const reads = ['get', 'query', 'scan'];
 
-/** Of an operation the key is a partition key, and the value a call. */
+/**
+ * The model for the linearizability checker. An operation's key is a partition key, and its value
+ * is a `Call`.
+ */
 export const partitionModel: Model<Items> = {
   name: 'partition',
   operations: ['put', 'update', 'delete', 'get', 'query', 'scan'],

@@ -1,8 +1,11 @@
 /**
- * Clients of DynamoDB in a simulated world: they write, read and query a table by endpoints that end at
- * any time, while a global index comes and goes. What must hold: all that they see of one partition key
- * follows from one order of the calls, and what may be stale from a beginning of it; once nobody writes,
- * the table is as those calls left it, and every index has what the table has.
+ * A workload of simulated DynamoDB clients. They write, read and query a table through endpoints
+ * that are killed at random, while a global index is repeatedly created and deleted.
+ *
+ * Invariants:
+ * - The calls on each partition key are linearizable, and an eventually consistent read sees a
+ *   prefix of that order.
+ * - After the writes stop, the table is as those calls left it, and every index matches the table.
  */
 import { checkLinearizable } from 'bisim/history';
 import type { Operation } from 'bisim/history';
@@ -18,31 +21,31 @@ import type { TrafficWatch } from './traffic/trafficWatch.ts';
 
 const partitionsAtOnce = 3;
 /**
- * Another partition key takes the place of one with so many calls, or so many that nobody answered: so
- * it can be found out whether there is a right order of them.
+ * A partition key is replaced by a new one after this many calls, or this many with an unknown
+ * outcome. That keeps the linearizability check tractable.
  */
 const callsMax = 80;
 const unknownMax = 5;
 const sortKeys = 3;
 const groupsOfIndex = ['x', 'y', undefined];
 const clientsCount = 5;
-/** Of the seeds, in so many the table has groups for itself. */
+/** The fraction of seeds in which the table has dedicated groups. */
 const ownShare = 0.5;
-/** Of one client, between two calls, on average. */
+/** The mean pause between a client's calls. */
 const restUs = 100_000;
-/** Once nothing is wrong any more, indexes are as their table within this time. */
+/** After the faults end, the indexes must match their table within this time. */
 const evenUs = 60_000_000;
-/** And stay so: what was on its way arrives within this one. */
+/** Delayed index updates arrive within this time, after which the indexes must still match. */
 const lateUs = 10_000_000;
 
 export interface TableWorkloadOptions {
   readonly region: SimulatedRegion;
   readonly seed: number;
-  /** Groups of the table split. */
+  /** Whether the table's groups split. */
   readonly splits: boolean;
-  /** In the end writes are aimed at the making of an index. */
+  /** Whether the run ends with writes that race with the creation of an index. */
   readonly aimed: boolean;
-  /** Where endpoints run. */
+  /** The hosts on which the endpoints run. */
   readonly hosts: readonly string[];
   /** See `BankOptions`. */
   readonly isImpatient?: boolean;
@@ -77,7 +80,7 @@ export class TableWorkload {
     this.endpoints = new Endpoints({ ...o, random: this.#random, places });
   }
 
-  begin(): void {
+  start(): void {
     const { endpoints } = this;
     endpoints.begin();
     endpoints.endNowAndThen(5_000_000);
@@ -91,7 +94,7 @@ export class TableWorkload {
     });
   }
 
-  /** An index is made, and deleted, while its table is written to. */
+  /** Repeatedly creates and deletes an index while the table is being written. */
   async #changeIndexes(): Promise<void> {
     for (let isThere = false; !this.endpoints.isEnded; isThere = !isThere) {
       await this.endpoints.wait(this.#random.around(2_000_000));
@@ -150,12 +153,14 @@ export class TableWorkload {
     return by === 's' && !isReverse && s > 0 ? { kind: 'scan' } : { kind: 'query', by, isReverse };
   }
 
-  /** What it was told; undefined: nothing. */
+  /**
+   * Performs a call and records it in the history. Returns its result, or undefined if it got none.
+   */
   async #call(process: string, { partition, call, isStale }: Called): Promise<string | undefined> {
     const { events } = this.#o.region;
     const { k } = partition;
     const { operation, request, told } = askedFor(k, call, !isStale);
-    // What may be stale is what anybody could have read since the beginning.
+    // A stale read may return any earlier state, so it is recorded as invoked at time 0.
     const invoke = isStale ? 0 : events.nowUs;
     const own = { process, op: call.kind, key: k, value: call, invoke };
     const at = this.history.push({ ...own, status: 'info', return: null }) - 1;
@@ -174,18 +179,22 @@ export class TableWorkload {
     return undefined;
   }
 
-  /** The history would show such a write only if it is applied, and read before it is overwritten. */
+  /**
+   * Checks that a write reported as rejected cannot take effect. The history would expose it only
+   * if it were applied and then read before being overwritten.
+   */
   #checkNoEffect(call: Call, error: string): void {
     if (!('item' in call)) return;
     const { v } = call.item;
-    // A change has its values in the stored form, where the length keeps v1 from matching v12.
+    // A change contains its values in the stored form, whose length prefix keeps v1 from matching
+    // v12.
     if (this.#o.traffic?.mayTakeEffect(`s${v.length}:${v}`) === true)
       this.endpoints.fail(
         `the write of ${v} is answered by ${error}, but an attempt of it was not rejected`,
       );
   }
 
-  /** Every entry is some item as a write has left it. */
+  /** Queries the global index, and checks that every entry was produced by some write. */
   async #readGlobal(): Promise<void> {
     const g = this.#random.pick(['x', 'y']);
     const request = {
@@ -203,7 +212,7 @@ export class TableWorkload {
       return write?.s !== item.s || write.g !== g || item.g !== g;
     });
     if (strange !== undefined)
-      this.endpoints.fail(`the global index has what nobody wrote: ${itemText(strange)}`);
+      this.endpoints.fail(`the global index has an entry that was never written: ${itemText(strange)}`);
   }
 
   async #scan(IndexName?: string): Promise<readonly string[]> {
@@ -215,14 +224,14 @@ export class TableWorkload {
       .sort();
   }
 
-  /** What an index has, and should have; undefined: all is even. */
+  /** Describes how an index differs from the table. Returns undefined if all indexes match. */
   async #uneven(): Promise<string | undefined> {
     const described = await this.endpoints.insist('DescribeTable', { TableName });
     const { GlobalSecondaryIndexes } = described['Table'] as Record<string, unknown>;
     const all = GlobalSecondaryIndexes as { IndexName: string; IndexStatus: string }[];
     const busy = all.find(({ IndexStatus }) => IndexStatus !== 'ACTIVE');
     if (busy !== undefined) return `${busy.IndexName} is ${busy.IndexStatus}`;
-    // An endpoint may take an index for one that is not whole yet.
+    // An endpoint's cached definition may still show the index as being built.
     if (all.some(({ IndexName }) => IndexName === laterIndex)) await this.endpoints.wait(1_500_000);
     const items = await this.#scan();
     for (const name of ['local', ...all.map(({ IndexName }) => IndexName)]) {
@@ -234,7 +243,9 @@ export class TableWorkload {
     return undefined;
   }
 
-  /** What is not even by the time that all should be. */
+  /**
+   * Waits for the indexes to converge, and returns the difference that remains at the time limit.
+   */
   async #stillUneven(): Promise<string | undefined> {
     const { events } = this.#o.region;
     const endUs = events.nowUs + evenUs;
@@ -243,7 +254,7 @@ export class TableWorkload {
       await this.endpoints.wait(retryUs);
       why = await this.#uneven();
     }
-    return why && `indexes are not even in ${evenUs / 1e6} s: ${why}`;
+    return why && `indexes do not match the table within ${evenUs / 1e6} s: ${why}`;
   }
 
   async #raced(isBrokenOff: boolean): Promise<string | undefined> {
@@ -256,20 +267,26 @@ export class TableWorkload {
     return this.#stillUneven();
   }
 
-  /** Once all clients are done. */
-  async uneven(): Promise<string | undefined> {
+  /**
+   * Call after all clients have stopped. Checks the indexes, and adds a final read of every
+   * partition key to the history.
+   */
+  async checkConvergence(): Promise<string | undefined> {
     let wrong = await this.#stillUneven();
     for (const isBrokenOff of this.#o.aimed ? [false, true] : [])
       wrong ??= await this.#raced(isBrokenOff);
     if (wrong !== undefined) return wrong;
     await this.endpoints.wait(lateUs);
     const why = await this.#uneven();
-    if (why !== undefined) return `indexes are not even any more: ${why}`;
+    if (why !== undefined) return `indexes no longer match the table: ${why}`;
     await Promise.all(Array.from({ length: this.#keys }, (_, i) => this.#readLast(`k${i + 1}`)));
     return undefined;
   }
 
-  /** Into the history: else nobody would miss what was lost after the last call of a partition key. */
+  /**
+   * Adds a final read to the history. Otherwise a write that was lost after a partition key's last
+   * call would go unnoticed.
+   */
   async #readLast(k: string): Promise<void> {
     const call = { kind: 'query', by: 's', isReverse: false } as const;
     const called = { partition: { k, calls: 0, unknown: 0 }, call, isStale: false };
@@ -282,6 +299,6 @@ export class TableWorkload {
     const { verdict, reason } = checkLinearizable(this.history, partitionModel, limits);
     return verdict === 'ok'
       ? undefined
-      : `the history of the table is no right one: ${verdict}: ${reason ?? ''}`;
+      : `the history of the table is invalid: ${verdict}: ${reason ?? ''}`;
   }
 }

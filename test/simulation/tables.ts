@@ -1,7 +1,8 @@
 /**
- * The embedded item store of a simulated machine: as LevelDB it keeps its writes in a log of its own,
- * and loses, where the machine stops, the end of what was not synced. What must hold: a synced batch
- * is there whole afterwards; a batch is there whole or not at all.
+ * The simulated storage engine under a machine's item store. Like LevelDB, it keeps its writes in
+ * its own log, and loses a suffix of the unsynced ones when the power fails.
+ *
+ * Invariants: A synced batch survives a crash, and every batch survives either whole or not at all.
  */
 import { MemoryLevel } from 'memory-level';
 import { groupOf, groupsUntil, keyOf, receiptRange } from '../../src/storage/items/itemCodec.ts';
@@ -30,15 +31,15 @@ const encodings = { keyEncoding: 'buffer', valueEncoding: 'buffer' } as const;
 const textOf = (key: Buffer): string => key.toString('latin1');
 
 export class Tables {
-  /** Keys as latin1 text, which has the order of their bytes. */
+  /** Keys are stored as latin1 text, which sorts in the order of their bytes. */
   readonly #durable = new Map<string, Buffer>();
   #rotten: { readonly key: string; readonly value: Buffer } | undefined;
-  /** Since the last sync. */
+  /** The changes since the last sync. */
   #unsynced: Change[] = [];
-  /** As the process that runs reads it. */
+  /** The view of the running process. */
   #level: MemoryLevel<Buffer, Buffer> | undefined;
 
-  /** A disk that was copied, with all that its file system showed then. */
+  /** Copies the store as the file system currently shows it, including unsynced changes. */
   copy(): Tables {
     const copy = new Tables();
     for (const [key, value] of this.#durable) copy.#durable.set(key, value);
@@ -47,7 +48,7 @@ export class Tables {
     return copy;
   }
 
-  /** Some byte of what is stored is another one now; gives the group whose that was. */
+  /** Flips a bit in a random stored value, and returns the group that the value belongs to. */
   rot(random: SeededRandom, among: (key: Buffer) => boolean = () => true): number | undefined {
     const keys = [...this.#durable.keys()]
       .map((key) => Buffer.from(key, 'latin1'))
@@ -63,7 +64,10 @@ export class Tables {
     return groupOf(key);
   }
 
-  /** The process that runs reads every item wrongly, as by a bug that all have; the disk is as it was. */
+  /**
+   * Makes the running process read every item incorrectly, as a bug shared by all nodes would. The
+   * disk is unchanged.
+   */
   misread(): void {
     for (const [text, stored] of this.#durable) {
       const key = Buffer.from(text, 'latin1');
@@ -72,15 +76,16 @@ export class Tables {
     }
   }
 
-  /** What was changed last stands there as it was changed, as far as all is synced. */
+  /** Whether the last corrupted value is still in the synced data. */
   get isRotten(): boolean {
     const { key = '', value } = this.#rotten ?? {};
     return value !== undefined && this.#durable.get(key) === value;
   }
 
-  /** The same of an item, which nobody reads until somebody asks for it. */
+  /** Like `rot`, but corrupts an item, which stays unnoticed until something reads it. */
   rotItem(random: SeededRandom): number | undefined {
-    // Records of tables are written anew whenever somebody sees to one, and are whole again then.
+    // Table records are excluded, because routine maintenance rewrites them and so removes the
+    // corruption.
     const isRecord = (key: Buffer): boolean => {
       const own = textOf(keyOf(key));
       return own.startsWith(itemMark) && !hasPlace(own);
@@ -88,7 +93,7 @@ export class Tables {
     return this.rot(random, (key) => Buffer.compare(key, groupsUntil) >= 0 && !isRecord(key));
   }
 
-  /** The machine has stopped: of what was not synced some first batches are there. */
+  /** Simulates a power failure, which a random prefix of the unsynced batches survives. */
   stopped(random: SeededRandom): void {
     this.#keep(random.between(0, this.#unsynced.length));
     this.#unsynced = [];
@@ -109,7 +114,7 @@ export class Tables {
     }
   }
 
-  /** As one process has it; what an earlier one wrote is there. */
+  /** Opens the store for a new process, which sees everything that earlier processes wrote. */
   async open(life: ProcessLife, state: DiskState, random: SeededRandom): Promise<Engine> {
     this.#keep(this.#unsynced.length);
     const level = new MemoryLevel<Buffer, Buffer>({ ...encodings, storeEncoding: 'buffer' });

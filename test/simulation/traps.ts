@@ -1,6 +1,6 @@
 /**
- * Faults that wait for a node to send a message of some kind, or to get one. What is said once in a
- * minute is seldom met by faults that know the clock alone.
+ * Traps let a fault wait until a node sends or receives a certain type of message. Faults that are
+ * scheduled by time alone would seldom coincide with a message that is sent once a minute.
  */
 import type { Command } from '../../src/protocol/replication/commandLog.ts';
 import { contentOf, readMessage } from '../../src/services/replica/messageCodec.ts';
@@ -16,7 +16,7 @@ export const trapTypes = [
   ...(['kept', 'floor', 'holds', 'partly'] as const),
 ] satisfies readonly GroupMessage['type'][];
 
-/** A trap for this node is sprung by whichever node meets its trigger first. */
+/** A trap with this node id fires for whichever node meets its trigger first. */
 export const anyNode = 'any';
 
 const entries = {
@@ -27,17 +27,22 @@ const entries = {
 
 export interface Trigger {
   /**
-   * `change`: the last entry of an epoch, which tells who is in the next one; `reconfigure`: what a
-   * control plane asks for that; `split` and `steps`: the entries of a split and of transaction steps.
+   * A message type, or one of these:
+   * - `change`: the last entry of an epoch, which names the members of the next.
+   * - `reconfigure`: a control plane's request for such a change.
+   * - `split` and `steps`: the log entries of a split and of transaction steps.
    */
   readonly type: GroupMessage['type'] | keyof typeof entries | 'reconfigure';
-  /** Else it gets it, and has not read it yet. */
+  /**
+   * True to fire when the node sends the message. False to fire when it has received the message
+   * but not yet read it.
+   */
   readonly sends: boolean;
 }
 
 interface Trap extends Trigger {
   readonly node: string;
-  /** Receives the other end, and the host that met the trigger. */
+  /** Called when the trap fires, with the remote host and the host that met the trigger. */
   readonly spring: (remote: string, host: string) => void;
 }
 
@@ -46,9 +51,10 @@ const isOf = (message: GroupMessage, type: Trigger['type']): boolean =>
     ? message.type === 'accept' && entries[type as keyof typeof entries](message.command)
     : message.type === type;
 
-/** Of frames between nodes: those that begin a link, or carry leases, bring none. */
+/** Whether a frame contains a message of this type. Handshakes and lease frames never do. */
 function holds(frame: Buffer, type: Trigger['type']): boolean {
-  // Nodes send each other requests, too: where an error was made costs more than all that is read here.
+  // Nodes also send each other requests, which fail to parse here. Capturing a stack trace for each
+  // would cost more than all of the parsing.
   const { stackTraceLimit } = Error;
   Error.stackTraceLimit = 0;
   try {
@@ -66,23 +72,23 @@ function holds(frame: Buffer, type: Trigger['type']): boolean {
 
 interface Passing {
   readonly host: string;
-  /** At the other end. */
+  /** The host at the other end. */
   readonly remote: string;
 }
 
 export class Traps {
   readonly #armed = new Set<Trap>();
 
-  /** Gives what takes it away. */
+  /** Returns a function that disarms the trap. */
   arm(trap: Trap): () => void {
     this.#armed.add(trap);
     return () => void this.#armed.delete(trap);
   }
 
-  /** Those whose frames are looked at: nobody else sends messages of groups. */
+  /** The hosts whose frames are inspected. No other host sends group messages. */
   nodes: ReadonlySet<string> = new Set();
 
-  /** A frame leaves a host, or has come to one. */
+  /** Called when a frame leaves a host or arrives at one. */
   passed({ host, remote }: Passing, sends: boolean, frame: Buffer): void {
     if (this.#armed.size === 0 || !this.nodes.has(remote)) return;
     for (const trap of this.#armed) {

@@ -1,6 +1,6 @@
 /**
- * Runs seeds until one fails, or so many seconds of the processor are used up; for mutants.ts. The third
- * argument names their clients.
+ * Runs seeds until one fails or a budget of CPU seconds is used up. mutants.ts starts it with three
+ * arguments: the first seed, the budget, and the name of the workload.
  */
 import { storm } from './storm.ts';
 import type { StormOptions } from './stormOptions.ts';
@@ -21,7 +21,7 @@ const used = (): number => {
 };
 let seed = first;
 let failure: string | undefined;
-// One at least: a start alone takes longer than a control is given.
+// At least one seed runs, because startup alone exceeds the budget of a single-seed run.
 do {
   failure = await storm({ seed, ...options }).then(
     (result) => result.failure,

@@ -1,7 +1,8 @@
 /**
- * A day of usual trouble, for alarms.test.ts: a line of JSON for each world. It is a program because compiled
- * code runs faster than vitest's modules. A world lasts an hour because it keeps its disks and its archive in
- * memory, and alarms remember five minutes.
+ * Simulates a day of routine faults for alarms.test.ts, and prints one line of JSON for each
+ * simulation. It is a separate program because compiled code runs faster than Vitest's modules.
+ * Each simulation lasts an hour, because it keeps its disks and archive in memory and the alarms
+ * look back only five minutes.
  */
 import { usualTrouble } from './usualTrouble.ts';
 

@@ -1,4 +1,7 @@
-/** What befalls a watched region every day, and must wake nobody: failovers, throttling, and clients' own faults. */
+/**
+ * Simulates the everyday faults of a monitored region, none of which may raise an alarm: failovers,
+ * throttling and invalid client requests.
+ */
 import type { Alarm } from '../../src/services/availability/alarms.ts';
 import { together } from '../../src/services/availability/counts.ts';
 import { inCalmRegion } from './calmRegion.ts';
@@ -9,9 +12,9 @@ import { customer, WatchedRegion } from './watchedRegion.ts';
 
 export interface Trouble {
   readonly seed: number;
-  /** At least: the last failover has its rest, too. */
+  /** The minimum duration. The pause after the last failover may extend it. */
   readonly minutes: number;
-  /** After each failover. */
+  /** The pause after each failover. */
   readonly restSeconds: (random: SeededRandom) => number;
 }
 
@@ -20,9 +23,11 @@ export interface Outcome {
   readonly seconds: number;
   readonly failovers: number;
   readonly raised: readonly Alarm[];
-  /** What the customer was answered, by the names of errors, and `ok`. */
+  /** The number of responses that the customer got, by error name or `ok`. */
   readonly answers: Readonly<Record<string, number>>;
-  /** Of the requests in the last window: by the endpoints, the clients or a canary. */
+  /**
+   * The lowest request count in the last window among the endpoints, the clients and each canary.
+   */
   readonly fewestCounted: number;
 }
 
@@ -36,7 +41,9 @@ const oneUnit = { ReadCapacityUnits: 1, WriteCapacityUnits: 1 };
 const key = (k: number): object => ({ k: { S: `k${k}` } });
 const large = { S: 'x'.repeat(20_000) };
 
-/** Good ones, those with faults of their own, and more than `small` has capacity for. */
+/**
+ * A mix of valid requests, invalid ones, and writes that exceed the capacity of the table `small`.
+ */
 const requests: readonly ((k: number) => readonly [string, object])[] = [
   (k) => ['GetItem', { TableName: 'orders', Key: key(k), ConsistentRead: true }],
   (k) => ['GetItem', { TableName: 'orders', Key: key(k) }],
@@ -50,7 +57,10 @@ const requests: readonly ((k: number) => readonly [string, object])[] = [
   () => ['PutItem', { TableName: 'orders', Item: {} }],
 ];
 
-/** The customer asks twice a second from then on, whether or not he is answered. */
+/**
+ * Starts monitoring a region. From then on, the customer sends two requests a second, whether or
+ * not they are answered.
+ */
 export async function watched(calm: Calm, seed?: number): Promise<WatchedRegion> {
   const watch = new WatchedRegion(calm, seed);
   const small = {
@@ -66,7 +76,7 @@ export async function watched(calm: Calm, seed?: number): Promise<WatchedRegion>
   return watch;
 }
 
-/** In a world of its own; it ends early where an alarm is raised. */
+/** Runs in a new simulation, and stops early if an alarm is raised. */
 export function usualTrouble({ seed, minutes, restSeconds }: Trouble): Promise<Outcome> {
   const work = async (calm: Calm): Promise<Outcome> => {
     const watch = await watched(calm, seed);
@@ -91,7 +101,9 @@ export function usualTrouble({ seed, minutes, restSeconds }: Trouble): Promise<O
   return inCalmRegion(work, (minutes + 60) * 60_000_000, seed);
 }
 
-/** A node is killed, loses its power or is asked to end; then an endpoint is killed. Both come back. */
+/**
+ * A node is killed, loses power or shuts down, and then an endpoint is killed. Both are restarted.
+ */
 async function failOver(
   { region, endpoints, seconds }: Calm,
   watch: WatchedRegion,

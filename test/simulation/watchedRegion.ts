@@ -1,6 +1,7 @@
 /**
- * A calm region that is watched: its endpoints report, a canary runs in each zone, and a customer reports what he
- * sees. All of them come through one load balancer, which a test may break.
+ * A fault-free region with availability monitoring. Its endpoints send reports, a canary runs in
+ * each zone, and a customer reports its own results. The canaries and the customer use one load
+ * balancer, which a test can break.
  */
 import type { Alarm } from '../../src/services/availability/alarms.ts';
 import { Availability } from '../../src/services/availability/availability.ts';
@@ -22,14 +23,16 @@ const failures = ['gone', 'InternalServerError', 'ServiceUnavailable'];
 export class WatchedRegion {
   readonly availability: Availability;
   readonly raised: Alarm[] = [];
-  /** The processes of the canaries, by their zones. */
+  /** The canary process of each zone. */
   readonly canaries = new Map<string, ProcessLife>();
-  /** What the customer was answered, by the names of errors, and `ok`. */
+  /** The number of responses that the customer got, by error name or `ok`. */
   readonly answers = new Map<string, number>();
   readonly random: SeededRandom;
-  /** Whether the balancer loses the answer to a request from a zone, or from the customer. */
+  /**
+   * Whether the load balancer drops the response to a request from this zone or from the customer.
+   */
   loses: (from: string) => boolean = () => false;
-  /** Those to which the balancer sends. */
+  /** The endpoints to which the load balancer sends requests. */
   healthy: readonly SimulatedEndpoint[];
   readonly #calm: Calm;
   readonly #control: ProcessLife;
@@ -93,7 +96,7 @@ export class WatchedRegion {
     return this.loses(from) ? lost : answered;
   }
 
-  /** As the customer, who tries nothing again. */
+  /** Sends a request as the customer, without retries. */
   async ask(operation: string, request: object): Promise<void> {
     const { error = 'ok' } = await this.#balanced(customer, operation, request);
     this.answers.set(error, 1 + (this.answers.get(error) ?? 0));

@@ -1,7 +1,7 @@
 /**
- * Clients in a simulated world that write, read and compare-and-set a few keys, and the history of
- * what they saw. Mostly no value is written twice, so that a lost write shows; or few values come again
- * and again, so that a condition that did not hold does later.
+ * Simulated clients that write, read and compare-and-set a few keys, and record their history.
+ * Usually every written value is unique, so that a lost write shows. Alternatively, a few values
+ * repeat, so that a condition that was false can become true again.
  */
 import { checkLinearizable, kv } from 'bisim/history';
 import type { Operation } from 'bisim/history';
@@ -11,13 +11,13 @@ import type { Events } from './events.ts';
 import type { ProcessLife } from './processLife.ts';
 import type { SeededRandom } from './seededRandom.ts';
 
-/** What the workload asks of a client, whoever holds the keys. */
+/** The client operations that the workload needs, wherever the keys are stored. */
 export type KeyClient = Pick<Client, 'get' | 'eventualGet' | 'put' | 'putIf' | 'delete'>;
 
 export interface SimulatedClient {
   readonly client: Client;
   readonly life: ProcessLife;
-  /** Of each call. */
+  /** The timeout of each call. */
   readonly timeoutMs: number;
 }
 
@@ -25,13 +25,13 @@ export interface WorkloadOptions {
   readonly events: Events;
   readonly random: SeededRandom;
   readonly keys: readonly string[];
-  /** Of one client, between two calls, on average. */
+  /** The mean pause between a client's calls. */
   readonly restUs: number;
-  /** Values come again. */
+  /** Whether a few values repeat, instead of each being unique. */
   readonly repeats: boolean;
-  /** Of a value, with what fills it up: the history is without that. */
+  /** Values are padded to this size. The history records them without the padding. */
   readonly valueBytes: number;
-  /** Of the nodes' clocks, where any runs otherwise than those of the clients. */
+  /** The rates of the nodes' clocks, if any differs from the clients'. */
   readonly rates?: readonly number[];
   /** The fraction of writes that delete their key, where values do not repeat. Default: 0. */
   readonly deletes?: number;
@@ -39,9 +39,12 @@ export interface WorkloadOptions {
 
 const textOf = (value: string | null): string | null => value?.trimEnd() ?? null;
 
-/** A client goes by what a node said of its clock up to a minute before the call, which takes up to ten seconds. */
+/**
+ * A client's estimate of a node's clock can be this old: up to a minute before the call, plus the
+ * ten seconds that the call may take.
+ */
 const toldUs = 70_000_000;
-/** Beside what a slow clock has lost since. */
+/** The allowance for a late write, in addition to what a slow clock has lost in that time. */
 const graceUs = 2_000_000;
 const repeated = [null, '', 'a'];
 
@@ -50,10 +53,10 @@ type Outcome = Pick<Operation, 'status' | 'result'>;
 
 export class Workload {
   readonly history: Operation[] = [];
-  /** What a client was told that it may not be told. */
+  /** The first violation that a client has observed. */
   wrong: string | undefined;
   readonly #o: WorkloadOptions;
-  /** Until when somebody waits for what came of a value, which nobody else writes. */
+  /** For each unique value, the time at which its writer times out. */
   readonly #waitedFor = new Map<string, number>();
   readonly #chosen = new Set<string>();
   readonly #timeouts = new Map<KeyClient, number>();
@@ -65,7 +68,7 @@ export class Workload {
     this.#o = o;
   }
 
-  /** A leader takes a write: not after its client has stopped waiting. */
+  /** Called when a leader accepts a write. That must not happen after its client has timed out. */
   taken(value: string | null): void {
     const untilUs = this.#waitedFor.get(textOf(value) ?? '');
     if (untilUs === undefined) return;
@@ -76,7 +79,10 @@ export class Workload {
     this.wrong ??= `'${textOf(value)}' is written ${lateUs / 1e6} s after its client has stopped waiting`;
   }
 
-  /** A value that only one call writes is chosen at most once, whatever tokens its attempts had. */
+  /**
+   * Called when a write is chosen. A unique value is chosen at most once, whichever idempotency
+   * tokens its attempts had.
+   */
   chosen(value: string | null): void {
     const text = textOf(value) ?? '';
     if (!this.#waitedFor.has(text)) return;
@@ -84,17 +90,20 @@ export class Workload {
     this.#chosen.add(text);
   }
 
-  /** No call is begun any more. */
+  /** Stops the clients from starting new calls. */
   end(): void {
     this.#ended = true;
   }
 
-  /** Of the clients, so many still wait for an answer. */
+  /** The number of clients that have not finished. */
   get running(): number {
     return this.#running;
   }
 
-  /** What is wrong with all that the clients saw, and when the last of it was. */
+  /**
+   * Checks the history for linearizability. Returns the violation and the time of the last
+   * operation involved.
+   */
   judge(): { readonly why: string; readonly lastUs: number } | undefined {
     const limits = { explainMs: 1_000, limitMs: 60_000 };
     const { verdict, reason, operationsInvolved } = checkLinearizable(this.history, kv, limits);
@@ -103,11 +112,11 @@ export class Workload {
     return { why: `the history is not linearizable: ${verdict}: ${reason ?? ''}`, lastUs };
   }
 
-  /** One client, until the end. */
+  /** Runs one client until `end` is called. */
   async run(
     name: string,
     client: KeyClient,
-    { life, timeoutMs }: Pick<SimulatedClient, 'life' | 'timeoutMs'>,
+    { life, timeoutMs }: Omit<SimulatedClient, 'client'>,
   ): Promise<void> {
     this.#timeouts.set(client, timeoutMs);
     const { random, keys, restUs } = this.#o;
@@ -169,7 +178,10 @@ export class Workload {
     return value === '' ? value : value.padEnd(this.#o.valueBytes);
   }
 
-  /** Now and then the value that is easily taken for none; null: none. */
+  /**
+   * Returns the next value to write, or null for a delete. Occasionally it is the empty string,
+   * which is easily confused with no value.
+   */
   #next(): string | null {
     const { random, repeats, deletes = 0 } = this.#o;
     if (repeats) return random.pick(repeated);
@@ -182,7 +194,7 @@ export class Workload {
     const { events } = this.#o;
     const invoke = events.nowUs;
     const at = this.history.length;
-    // What never returns is here all the same.
+    // The call is recorded first, so that it is in the history even if it never returns.
     this.history.push({ process, ...call, status: 'info', invoke, return: null });
     const outcome = await act().then(
       (result): Outcome => ({ status: 'ok', result: result ?? null }),

@@ -1,4 +1,7 @@
-/** Clients who write the bank's table all the while, and what each item can have been at any time. */
+/**
+ * Clients that write the bank's table continuously and record every version of each item, so that a
+ * point-in-time restore can be checked.
+ */
 import { bankTable as TableName, itemAt } from './bankCalls.ts';
 import type { BankItem } from './bankCalls.ts';
 import type { Calm } from './calmRegion.ts';
@@ -7,18 +10,18 @@ import { SeededRandom } from './seededRandom.ts';
 const writers = 6;
 const accountsOfWriter = 3;
 const restUs = 400_000;
-/** A restore is exact to the second. */
+/** A restore is accurate to one second. */
 const exactMs = 1_000;
 
-/** It came to be at some time between the two. */
+/** A version of an item, which took effect between `sentMs` and `answeredMs`. */
 interface Version {
   readonly sentMs: number;
   readonly answeredMs: number;
-  /** Undefined: the item is not there. */
+  /** Undefined if the item is absent. */
   readonly money: string | undefined;
 }
 
-/** Of items as JSON, by their keys. */
+/** Maps the key of each item, given as JSON, to its balance. */
 const moneyIn = (items: readonly string[]): ReadonlyMap<string, string | undefined> =>
   new Map(items.map((text) => JSON.parse(text) as BankItem).map(({ k, money }) => [k.S, money?.N]));
 
@@ -27,13 +30,16 @@ const fromTheStart = (money: string | undefined): Version[] => [
 ];
 
 export class WrittenHistory {
-  /** By key, in their order: each item has one writer, and no two writes have the same money. */
+  /**
+   * The versions of each item, in order. Each item has one writer, and no two of its writes have
+   * the same balance.
+   */
   readonly #versions: Map<string, Version[]>;
   readonly #calm: Calm;
   readonly #writing: Promise<unknown>;
   #isOver = false;
 
-  /** `first`: the items that the table has now. */
+  /** `first` holds the table's current items. */
   constructor(calm: Calm, first: readonly string[]) {
     this.#calm = calm;
     this.#versions = new Map([...moneyIn(first)].map(([k, money]) => [k, fromTheStart(money)]));
@@ -62,7 +68,10 @@ export class WrittenHistory {
     await this.#writing;
   }
 
-  /** The items that lack a write which was answered a second before, or have one that was not sent yet. */
+  /**
+   * Describes each item that is not a valid state for `atMs`: it lacks a write that was
+   * acknowledged a second earlier, or has one that was sent later.
+   */
   wrongAt(atMs: number, items: readonly string[]): readonly string[] {
     const found = moneyIn(items);
     return [...new Set([...this.#versions.keys(), ...found.keys()])].flatMap((k) => {

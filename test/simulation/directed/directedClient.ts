@@ -1,7 +1,7 @@
 /**
- * A real client whose requests go where a behaviour says. Every node but the chosen one refuses its
- * connections, which the client takes for attempts without effect. It therefore keeps trying until
- * the behaviour admits it somewhere.
+ * A real client whose requests are routed as a spec behaviour dictates. Every node but the chosen
+ * one refuses its connections, which the client treats as attempts without effect. It therefore
+ * keeps retrying until the behaviour admits it to a node.
  */
 import { readRequest, readResponse } from '../../../src/services/requests/requestCodec.ts';
 import { ByteReader } from '../../../src/world/bytes.ts';
@@ -16,7 +16,10 @@ export interface DirectedClientOptions {
   readonly region: SimulatedRegion;
   readonly host: string;
   readonly timeoutMs: number;
-  /** If given, it is a DynamoDB endpoint instead of the native client, and begins with this read. */
+  /**
+   * If set, the client is a DynamoDB endpoint instead of the native client, and this selects its
+   * first kind of read.
+   */
   readonly firstRead: number | undefined;
 }
 
@@ -24,16 +27,16 @@ export class DirectedClient {
   readonly keys: KeyClient;
   readonly life: ProcessLife;
   readonly endpoint: SimulatedEndpoint | undefined;
-  /** How many of its requests have reached a node or were intercepted. */
+  /** The number of this client's requests that have reached a node or been intercepted. */
   requests = 0;
-  /** By node: delivers the last request that was sent to it once more. */
+  /** For each node, a function that delivers a duplicate of the last request sent to it. */
   readonly copies = new Map<string, () => void>();
   readonly #o: DirectedClientOptions;
-  /** Undefined: it may connect anywhere. */
+  /** The nodes that accept this client's connections. Undefined means all of them. */
   #admitted: ReadonlySet<string> | undefined;
   #isIntercepted = false;
   #isWaiting = false;
-  /** It has abandoned a request, which may therefore still arrive anywhere. */
+  /** The client has abandoned a request, which may therefore still arrive at any node. */
   #isInDoubt = false;
   readonly #greeted = new WeakSet<object>();
   readonly #closers: (() => void)[] = [];
@@ -52,7 +55,10 @@ export class DirectedClient {
     this.life = this.endpoint.life;
   }
 
-  /** An endpoint caches the table's definition, so that only the behaviour's calls need a leader. */
+  /**
+   * Makes an endpoint cache the table's definition, so that only the behaviour's calls need a
+   * leader.
+   */
   async prepare(): Promise<void> {
     await this.endpoint?.context.tables.find(directedTable.TableName);
   }
@@ -61,13 +67,19 @@ export class DirectedClient {
     return this.#admitted?.has(node) === false;
   }
 
-  /** Lets one attempt reach this node. If `isIntercepted`, the request is only kept in `copies`. */
+  /**
+   * Lets one attempt reach this node. If `isIntercepted`, the request is stored in `copies` instead
+   * of being delivered.
+   */
   admitTo(node: string, isIntercepted = false): void {
     this.#admitted = new Set([node]);
     this.#isIntercepted = isIntercepted;
   }
 
-  /** Ends its connections on its own side only, so that the nodes still accept delayed copies. */
+  /**
+   * Closes the client's side of its connections only, so that the nodes still accept delayed
+   * duplicates.
+   */
   disconnect(): void {
     const { region, host } = this.#o;
     this.#admitted = new Set();
@@ -75,7 +87,7 @@ export class DirectedClient {
     for (const node of region.hosts) this.#closers.push(region.network.strand(host, node));
   }
 
-  /** From now on it is an ordinary client. */
+  /** Removes all restrictions, making this an ordinary client. */
   release(): void {
     this.#admitted = undefined;
     this.#isIntercepted = false;
@@ -87,7 +99,7 @@ export class DirectedClient {
     const isHello = !this.#greeted.has(link);
     this.#greeted.add(link);
     if (isHello || this.#admitted === undefined) return deliver(frame);
-    // Group 0 answers questions about the node's clock.
+    // Requests to group 0 only query the node's clock.
     if (readRequest(new ByteReader(frame)).group === 0) return deliver(frame);
     this.requests += 1;
     this.#isWaiting = true;

@@ -1,6 +1,6 @@
 /**
- * The clients of a behaviour: one for each of its calls, and one observer for each storage node,
- * which asks only that node for consistent reads. Together they record one history.
+ * The clients of a spec behaviour: one for each of its calls, and one observer for each storage
+ * node, which sends consistent reads to that node only. Together they record one history.
  */
 import type { Operation } from '../../../conformance/history.ts';
 import type { Arrival } from '../network.ts';
@@ -15,9 +15,9 @@ import { none } from './specValues.ts';
 import type { SpecOperation } from './specValues.ts';
 
 const callTimeoutMs = 10_000;
-/** An observer that is refused gives up instead of retrying. */
+/** This is so short that a rejected observer gives up instead of retrying. */
 const observerTimeoutMs = 5;
-/** Enough for an election to leave out what the candidate has already. */
+/** With values this large, an election omits the entries that the candidate already has. */
 const largeValueBytes = 70_000;
 const retryUs = 100_000;
 
@@ -91,7 +91,7 @@ export class DirectedClients {
     return this.#byHost.get(call)!;
   }
 
-  /** Returns false if the frame is not to or from one of these clients. */
+  /** Handles a frame to or from one of these clients. Returns false for any other frame. */
   takes(arrival: Arrival): boolean {
     const [sender, receiver] = [this.#byHost.get(arrival.from), this.#byHost.get(arrival.to)];
     sender?.requestArrived(arrival);
@@ -107,7 +107,7 @@ export class DirectedClients {
     return this.#calls.get(call) === 'returned';
   }
 
-  /** Begins the call, unless it has begun. */
+  /** Starts the call, unless it has already started. */
   invoke(call: string): void {
     if (this.#calls.has(call)) return;
     this.#calls.set(call, 'open');
@@ -164,7 +164,10 @@ export class DirectedClients {
     for (const client of this.#byHost.values()) client.release();
   }
 
-  /** Reads every key, so that a write that was lost, or applied despite its answer, is in the history. */
+  /**
+   * Reads every key, so that the history exposes a write that was lost, or applied although it was
+   * rejected.
+   */
   async readAll(): Promise<void> {
     const { keys, life } = this.#add('last reader', callTimeoutMs);
     while ([...this.#calls.values()].includes('open')) await life.wait(retryUs);

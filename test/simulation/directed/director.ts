@@ -3,9 +3,10 @@
  * event that causes it: a message action releases a held frame, `Persisted` completes an fsync,
  * `Crash` cuts the power and `Advance` moves the clocks.
  *
- * A step is followed if the acting replica then agrees with the model on what the step changed.
- * Nodes commit and reply as soon as they can, so they may be ahead of the model in those respects.
- * Whether their steps are allowed is decided elsewhere, by the spec: see heldSteps.ts.
+ * A step counts as followed if the acting replica then agrees with the model on the variables that
+ * the step changed. Nodes commit and reply as soon as they can, so they may be ahead of the model
+ * in those respects. Whether the spec allows their steps is checked separately, in
+ * test/simulation/heldSteps.ts.
  */
 import type { Deviation, ModelBehaviour } from 'bisim';
 import { base } from '../../../src/protocol/membership/state.ts';
@@ -25,7 +26,7 @@ import { added, changedName, constantsOf, none, stepsOf } from './specValues.ts'
 import type { SpecConstants, SpecOperation, SpecStep } from './specValues.ts';
 import { NotFollowed, Stage } from './stage.ts';
 
-/** A client that was refused everywhere tries again within this time. */
+/** A client that every node has refused retries within this time. */
 const retryUs = 25_000;
 /** Items are committed, and logs archived and truncated, within this time. */
 const maintenanceUs = 2_000_000;
@@ -54,7 +55,10 @@ export class Director {
   readonly #steps: readonly SpecStep[];
   /** The nodes' ballot for each ballot of the model. */
   readonly #ballots = new Map<number, Ballot>();
-  /** By how much the nodes' slots, and their rounds in the first epoch, exceed the model's. */
+  /**
+   * The offsets of the nodes' slots, and of their rounds in the first epoch, from those of the
+   * model.
+   */
   #slotOffset = 0;
   #roundOffset = 0;
 
@@ -74,8 +78,8 @@ export class Director {
   }
 
   /**
-   * Continues after a deviation. A correct node refuses the step that a mutant allows, and the
-   * steps after it are the ones that would expose a node that only seemed to refuse.
+   * Follows the behaviour, and continues even after a deviation. A correct node refuses the step
+   * that a mutant allows, and the later steps would expose a node that only seemed to refuse.
    */
   async follow(): Promise<void> {
     if (await this.#attempt(0, () => this.#reachInitialState())) {
@@ -100,7 +104,10 @@ export class Director {
     }
   }
 
-  /** Query and Scan are no steps of the specs, so this is where they are checked against `Serving`. */
+  /**
+   * Sends a consistent read to the selected replicas. Query and Scan are not steps of the specs, so
+   * they are checked against `Serving` here.
+   */
   async #observe(isWanted: (replica: Replica) => boolean): Promise<void> {
     const answered = new Map<string, Replica>();
     for (const node of this.#layout.nodes.values()) {
@@ -163,7 +170,7 @@ export class Director {
     };
     for (const variable of ['promised', 'logBallot'] as const) {
       const ballot = after[variable][name]!;
-      // A leader stands for the next epoch's election as it enters it.
+      // A leader campaigns in the next epoch as soon as it enters that epoch.
       const isOfEpoch = variable === 'promised' && ballot % (this.#constants.Rounds ?? 0) === 0;
       check(variable, before[variable][name] !== ballot, () =>
         isOfEpoch ? state.epoch === after.epoch?.[name] : this.#isBallot(state[variable], ballot),
@@ -219,7 +226,7 @@ export class Director {
     return this.#stage.deliver(held);
   }
 
-  /** Of several renewals or grants, the one whose remaining time is nearest to `ticks`. */
+  /** Picks the renewal or grant whose remaining time is closest to `ticks`. */
   #nearestLease(all: readonly Of<'renew' | 'grant'>[], ticks: number): HeldMessage | undefined {
     const wantedMs = (ticks / this.#constants.Lease) * directedLeaseMs;
     const distance = ({ from, to, message }: Of<'renew' | 'grant'>): number => {
@@ -257,7 +264,9 @@ export class Director {
     await this.#send(call, node, false);
   };
 
-  /** A call begins only when it is first sent. That makes its history stricter, never weaker. */
+  /**
+   * A call is invoked only when it is first sent. This makes the history stricter, never weaker.
+   */
   async #send(call: string, node: string, isIntercepted: boolean): Promise<void> {
     const client = this.clients.of(call);
     const { requests } = client;
@@ -270,7 +279,7 @@ export class Director {
 
   readonly #read: Perform = async (step, later) => {
     const [name = '', call] = step.args;
-    // Membership's read names no call: the observers make it.
+    // Membership's read action names no call, so the observers perform it.
     if (call === undefined) {
       if (!this.#replica(name).serving) throw new NotFollowed('the replica does not serve');
       return;
@@ -279,7 +288,10 @@ export class Director {
     if (!this.clients.hasReturned(call)) throw new NotFollowed('the read is not answered');
   };
 
-  /** The client stops waiting, and its request stays on the way to the nodes that get it later. */
+  /**
+   * The client stops waiting, and its request stays in flight to the nodes that receive it in later
+   * steps.
+   */
   readonly #abandonAttempt: Perform = async ({ args: [call = ''] }, later) => {
     const client = this.clients.of(call);
     client.disconnect();
@@ -294,8 +306,8 @@ export class Director {
   };
 
   /**
-   * As the control plane does, builds a replica before it becomes a member. One that was a member
-   * before returns under a new name.
+   * Builds a replica before it becomes a member, as the control plane does. A former member returns
+   * under a new name.
    */
   async #build(name: string, source: string): Promise<Replica> {
     const node = this.#node(name);
@@ -318,7 +330,7 @@ export class Director {
     StartElection: async ({ args: [name = '', text] }) => {
       const { Rounds = Infinity } = this.#constants;
       const [replica, ballot] = [this.#replica(name), Number(text)];
-      if (!this.#constants.Storage.has(name)) throw new NotFollowed('a log replica never stands');
+      if (!this.#constants.Storage.has(name)) throw new NotFollowed('a log replica never campaigns');
       const round = (ballot % Rounds) + (replica.state.epoch === 1 ? this.#roundOffset : 0);
       // The model's ballots may skip rounds.
       for (let left = round - replica.state.promised.round; left > 0; left -= 1) replica.campaign();
@@ -461,7 +473,7 @@ export class Director {
           .messagesTo(this.#node(name))
           .findLast(({ message }) => message.type === 'epoch' && message.epoch === epoch);
       await this.#deliver(newest(), 'epoch');
-      // A replica that lacks the log copies it, and then gets the announcement again.
+      // A replica that lacks the log copies it, and then receives the announcement again.
       if (this.#replica(name).state.epoch === epoch) return;
       await this.#stage.pass(copyUs);
       await this.#deliver(newest(), 'epoch');

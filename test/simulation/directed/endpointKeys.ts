@@ -1,4 +1,4 @@
-/** A key-value client that makes DynamoDB requests to an endpoint. */
+/** A key-value client that is implemented by DynamoDB requests to an endpoint. */
 import { OutcomeUnknown, Unavailable } from '../../../src/services/requests/client.ts';
 import type { Answered, SimulatedEndpoint } from '../simulatedEndpoint.ts';
 import type { KeyClient } from '../workload.ts';

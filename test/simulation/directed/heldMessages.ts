@@ -1,7 +1,8 @@
 /**
- * The specs' network, laid over the simulated one: protocol messages between nodes are held, and
- * each can then be delivered at any time, any number of times, or never. They remain the bytes that
- * the sender wrote. Handshakes, heartbeats and copies of the log pass at once.
+ * Implements the specs' network on top of the simulated one. Protocol messages between nodes are
+ * held back, and each can then be delivered at any time, any number of times, or never. Their bytes
+ * stay exactly as the sender wrote them. Handshakes, heartbeats and log copies are delivered at
+ * once.
  */
 import type { EpochMessage } from '../../../src/protocol/membership/state.ts';
 import type { Message } from '../../../src/protocol/replication/state.ts';
@@ -17,7 +18,7 @@ import { readHello } from '../../../src/services/requests/hello.ts';
 import { ByteReader, ByteWriter } from '../../../src/world/bytes.ts';
 import type { Arrival } from '../network.ts';
 
-/** The one group that behaviours are about. */
+/** The only group that behaviours act on. */
 export const directedGroup = 1;
 
 export interface HeldMessage {
@@ -29,13 +30,16 @@ export interface HeldMessage {
 
 interface PeerLink {
   readonly leases: LeaseReader;
-  /** The lease lists that were sent, and the last that was delivered, for renewals and grants. */
+  /**
+   * The group lists that lease frames have carried, and the last list delivered for each of
+   * renewals and grants.
+   */
   readonly sentLists: Set<object>;
   readonly deliveredList: Map<string, object>;
   readonly deliver: Arrival['deliver'];
 }
 
-/** Undefined for a message that the specs do not have. */
+/** Returns undefined for a message that the specs do not model. */
 function protocolMessageIn(message: GroupMessage): HeldMessage['message'] | undefined {
   if (message.type === 'partly') return message.message;
   const isProtocol = message.type === 'epoch' || message.type in received;
@@ -47,7 +51,7 @@ export class HeldMessages {
   readonly all: HeldMessage[] = [];
   /** Which messages are held. The others are delivered at once. */
   holds: (type: GroupMessage['type']) => boolean = () => false;
-  /** Null for a connection that does not carry messages of groups. */
+  /** Null for a connection that does not carry group messages. */
   readonly #links = new WeakMap<object, PeerLink | null>();
   readonly #newestLinks = new Map<string, PeerLink>();
 
@@ -89,8 +93,8 @@ export class HeldMessages {
   }
 
   /**
-   * A lease frame may refer to the list of groups in an earlier frame of its connection. If the
-   * receiver does not have that list, it gets the same lease as an ordinary message.
+   * A lease frame may refer to the group list of an earlier frame on its connection. If the
+   * receiver does not have that list, the same lease is delivered as an ordinary message.
    */
   #leasesArrived(arrival: Arrival, link: PeerLink, reader: ByteReader): void {
     const { type, round, each } = link.leases.read(reader);

@@ -1,24 +1,26 @@
-/** Where the replicas of a model run in a simulated region, and how long its ticks are. */
+/**
+ * Maps the replicas of a model to the nodes of a simulated region, and its ticks to simulated time.
+ */
 import type { RegionTimes } from '../simulatedRegion.ts';
 import { hosts, spareNode, storageNodes } from '../simulatedRegion.ts';
 import type { SpecConstants } from './specValues.ts';
 
-/** Long enough that the steps between two ticks take a small part of it. */
+/** Long enough that the steps between two ticks use only a small part of a lease. */
 export const directedLeaseMs = 600;
 export const logNode = 'l1';
-/** The least drift that a region needs, where the model has none. */
+/** The minimum clock drift that a region needs, for models without drift. */
 const driftShareMin = 0.01;
 
 export interface Layout {
-  /** By replica of the model. */
+  /** The node of each replica of the model. */
   readonly nodes: ReadonlyMap<string, string>;
   readonly times: Partial<RegionTimes>;
-  /** After `Lease + Drift` of these, every grant has expired. */
+  /** The length of a tick. After `Lease + Drift` ticks, every grant has expired. */
   readonly tickUs: number;
 }
 
 /**
- * The first members run on the storage nodes. A model with two leaves the third node without
+ * The initial members run on the storage nodes. If a model has only two, the third node receives no
  * messages, which a quorum of two tolerates. Returns the reason if the region is too small.
  */
 export function layoutOf(constants: SpecConstants): Layout | string {
@@ -33,7 +35,8 @@ export function layoutOf(constants: SpecConstants): Layout | string {
   if (first.length > storageNodes.length || new Set(nodes.values()).size < nodes.size) {
     return `the simulated region has no place for ${Replica.size} such replicas`;
   }
-  // The storage nodes are always in three zones. Other models get a zone for each replica.
+  // The storage nodes are always in three zones. If the model's initial members are not, every
+  // replica gets its own zone.
   const isSpread = new Set(first.map((name) => Zone?.[name])).size === first.length;
   const zoneOf = (node: string, own: string): string => {
     const name = later.find((each) => nodes.get(each) === node) ?? '';

@@ -83,7 +83,7 @@ export function added<T>(before: ReadonlySet<T>, after: ReadonlySet<T>): T[] {
   return [...after].filter((value) => !old.has(text(value)));
 }
 
-/** The name whose number differs between two functions. */
+/** Returns the first name that the two functions map to different numbers. */
 export function changedName(before: ByName<number>, after: ByName<number>): string | undefined {
   return Object.keys(after).find((name) => before[name] !== after[name]);
 }

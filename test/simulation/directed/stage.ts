@@ -1,7 +1,7 @@
 /**
- * A simulated region in which nothing happens unless a behaviour asks for it: protocol messages,
- * fsyncs, long timers and clients are all held. Each of these is a delay that a real network, disk
- * or scheduler may cause, so every check of the simulator stays valid.
+ * A simulated region in which nothing happens unless a behaviour requests it: protocol messages,
+ * fsyncs, long timers and clients are all held back. A real network, disk or scheduler could cause
+ * each of these delays, so all of the simulator's checks stay valid.
  */
 import type { Replica } from '../../../src/services/replica/replica.ts';
 import { isAtRest } from '../atRest.ts';
@@ -12,7 +12,7 @@ import type { DirectedClients } from './directedClients.ts';
 import { directedGroup, HeldMessages } from './heldMessages.ts';
 import type { HeldMessage } from './heldMessages.ts';
 
-/** The nodes did not take a step of the behaviour. */
+/** Thrown when the nodes do not take a step of the behaviour. */
 export class NotFollowed extends Error {}
 
 const quickNetwork = { delayUs: 20, jitterUs: 0, lost: 0 };
@@ -24,7 +24,7 @@ const startUs = 20_000_000;
 /** Peers redial a node that restarted within this time. */
 const redialUs = 110_000;
 
-/** Copies of the log, and what replicas report for truncation, are not messages of the specs. */
+/** The specs do not model the messages that copy logs or that report progress for truncation. */
 const unheldTypes = ['copyAsk', 'copy', 'takeUp', 'itemsAsk', 'items', 'holds', 'kept', 'floor'];
 const isHeld = (type: string): boolean => !unheldTypes.includes(type);
 
@@ -74,7 +74,7 @@ export class Stage {
     return this.region.machine(node).life!.clock.nowMs();
   }
 
-  /** Lets the nodes finish what was just begun. */
+  /** Gives the nodes time to finish the current step. */
   settle(): Promise<void> {
     return this.#o.until(stepUs);
   }
@@ -97,7 +97,7 @@ export class Stage {
     await this.waitFor(hasTakenOver, startUs, `${leader} does not become the leader`);
   }
 
-  /** From now on messages, timers and fsyncs wait for the behaviour. */
+  /** Holds messages, timers and fsyncs from now on, until the behaviour releases them. */
   hold(): void {
     this.#messages.holds = isHeld;
     for (const machine of this.#machines) {
@@ -128,7 +128,7 @@ export class Stage {
     return complete !== undefined;
   }
 
-  /** Time passes for the nodes, but not for the clients. */
+  /** Advances time for the nodes, but not for the clients. */
   async pass(forUs: number): Promise<void> {
     const resume = this.clients.freeze();
     await this.#o.until(forUs);
@@ -139,7 +139,7 @@ export class Stage {
     const machine = this.region.machine(node);
     machine.state.heldSyncs = undefined;
     this.region.start(node);
-    // Its peers would notice their dead connections only by heartbeats, which are postponed.
+    // The peers would detect their dead connections only through heartbeats, which are postponed.
     for (const peer of this.region.hosts) this.region.network.strand(peer, node);
     await this.pass(redialUs);
     this.#holdSyncs(machine);

@@ -63,7 +63,7 @@ export class Customers {
     await Promise.all(this.#clients);
   }
 
-  /** Returns why the transfer was not acknowledged. */
+  /** Performs one transfer. Returns the reason if it was not acknowledged. */
   async transfer(): Promise<string | undefined> {
     const { random, nowMs } = this.#o;
     const from = random.pick(this.accounts);
@@ -81,7 +81,7 @@ export class Customers {
     return error && `no transfer commits: ${error}: ${String(json['message'])}`;
   }
 
-  /** Returns why some account cannot be read. */
+  /** Returns an error if any account cannot be read. */
   async unreadable(): Promise<string | undefined> {
     for (const account of this.accounts) {
       for (const ConsistentRead of [true, false]) {
@@ -93,7 +93,9 @@ export class Customers {
     return undefined;
   }
 
-  /** Call it while the clients are stopped. The first atomic read that succeeds must be right. */
+  /**
+   * Call this while the clients are stopped. The first atomic read that succeeds must be correct.
+   */
   async audit(): Promise<void> {
     await this.#o.within(settleSeconds, async () => {
       const accounts = await this.#read();

@@ -1,7 +1,11 @@
 /**
- * One seed of `npm run storm -- --disasters`: one or two disasters strike a region while clients
- * transfer money. No acknowledged transfer may be lost, except after the time that a restore prints.
- * Every audit must find whole transactions, all the money, and an index equal to its table.
+ * Runs one seed of `npm run storm -- --disasters`, in which one or two disasters strike a region
+ * while clients transfer money.
+ *
+ * Invariants:
+ * - No acknowledged transfer is lost, except after the time that a restore prints.
+ * - Every audit finds only whole transactions, the full amount of money, and an index that matches
+ *   its table.
  */
 import { usualLimits } from '../../../src/services/replica/limits.ts';
 import { calmTimes } from '../calmRegion.ts';
@@ -46,14 +50,14 @@ async function run(exercise: Exercise, combination: readonly DisasterKind[]): Pr
   const { customers } = exercise;
   exercise.site.start();
   await customers.createTable();
-  // The table's creation, like any write, may be dated to the end of its half second.
+  // Like any write, the table's creation may be timestamped as late as the end of its half second.
   exercise.restorableFromMs = Math.ceil(exercise.site.nowMs / stampMs) * stampMs;
   customers.start();
   await exercise.archived(serviceSeconds);
 
   const repairs = new Map<DisasterKind, Repair>();
   const repair = async (isDue: (kind: DisasterKind) => boolean): Promise<void> => {
-    // In the order of dependence: recovery needs space, and a new archive needs leaders.
+    // Repairs run in dependency order: recovery needs disk space, and a new archive needs leaders.
     for (const kind of ['fullDisks', 'zoneLoss', 'forcedRecovery', 'archiveLoss'] as const) {
       if (!isDue(kind)) continue;
       await repairs.get(kind)?.();
@@ -121,7 +125,7 @@ export async function disasterStorm(seed: number): Promise<StormResult> {
       said: exercise.log,
     };
   } finally {
-    // Each region replaced the source of randomness, so they are ended in reverse.
+    // Each region replaced the global source of randomness, so they are shut down in reverse order.
     for (const { region } of exercise.sites.toReversed()) region.end();
     process.off('unhandledRejection', fail);
   }

@@ -1,4 +1,4 @@
-/** The state that the disasters of one seed share, and the means to wait in simulated time. */
+/** The state that the disasters of one seed share, and helpers that wait in simulated time. */
 import type { Said } from '../diagram.ts';
 import type { Events } from '../events.ts';
 import type { SeededRandom } from '../seededRandom.ts';
@@ -7,7 +7,9 @@ import type { Site } from './site.ts';
 
 const pollUs = 500_000;
 
-/** From the last time that was archived before a disaster, until the archive has caught up again. */
+/**
+ * The period from the last archived time before a disaster until the archive has caught up again.
+ */
 interface Trouble {
   readonly fromMs: number;
   untilMs: number;
@@ -16,13 +18,13 @@ interface Trouble {
 export class Exercise {
   readonly random: SeededRandom;
   readonly customers: Customers;
-  /** The last one is in service. */
+  /** Every site so far. The last one is in service. */
   readonly sites: Site[];
   /** The earliest time at which a restore must find the table. */
   restorableFromMs = 0;
   /** The archive was lost, and is not known to be complete again. */
   isArchiveLost = false;
-  /** Disasters that have struck and are not yet repaired. */
+  /** The number of disasters that have struck and are not yet repaired. */
   unrepaired = 0;
   readonly #events: Events;
   readonly #troubles: Trouble[] = [];
@@ -47,12 +49,15 @@ export class Exercise {
     return this.sites.flatMap(({ region }) => region.said).sort((a, b) => a.atUs - b.atUs);
   }
 
-  /** Call it before a disaster strikes, which may destroy the timestamps of unarchived writes. */
+  /**
+   * Call this before a disaster strikes, because it may destroy the timestamps of unarchived
+   * writes.
+   */
   beginTrouble(): void {
     this.#troubles.push({ fromMs: this.site.archivedThroughMs, untilMs: Infinity });
   }
 
-  /** The time itself, or the beginning of the trouble that includes it. */
+  /** Returns `atMs`, or the start of the incident that includes it. */
   lastCalmMs(atMs: number): number {
     const around = this.#troubles.filter(({ untilMs }) => atMs <= untilMs);
     return Math.min(atMs, ...around.map(({ fromMs }) => fromMs));

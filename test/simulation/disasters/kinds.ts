@@ -1,4 +1,4 @@
-/** The disasters, each with the procedure that the manual gives an operator for it. */
+/** The disasters, each with the recovery procedure that the manual gives operators for it. */
 import { fillDisk } from '../diskFaults.ts';
 import { deeds } from '../faults.ts';
 import { forceRecovery } from '../operator.ts';
@@ -11,14 +11,14 @@ export type Repair = () => Promise<void>;
 interface Disaster {
   /** Two of these at once could destroy every copy, so the first is repaired before the second. */
   readonly destroysNodes: boolean;
-  /** Returns the repair, if any is left to do. */
+  /** Injects the disaster, and returns its repair if one is needed. */
   readonly strike: (exercise: Exercise) => Promise<Repair | undefined>;
 }
 
 export const serviceSeconds = 40;
 export const readySeconds = 90;
 const reseedSeconds = 180;
-/** The operator must not take a node for lost that has yet to reconnect. */
+/** The operator waits this long, so as not to declare a node lost that is about to reconnect. */
 const reconnectSeconds = 15;
 const logHost = 'l1';
 
@@ -30,7 +30,7 @@ async function recoverAndReplace(
   const { site, customers } = exercise;
   await exercise.within(serviceSeconds, async () => {
     const failed = (await forceRecovery(site.region, lost)).find(({ why }) => why !== undefined);
-    // The command's own advice, when the only other node has a torn log.
+    // This follows the command's own advice for when the only other node has a torn log.
     if (failed?.why?.includes('with an empty folder') === true) replace();
     return failed ? `recovery fails: group ${failed.group}: ${failed.why}` : customers.transfer();
   });
@@ -50,13 +50,15 @@ export const disasters = {
       const { site, random } = exercise;
       const first = random.pick(storageNodes);
       const second = random.pick(storageNodes.filter((node) => node !== first));
-      // The log host takes the place of a node, and is lost instead of it. That node returns with old data.
+      // Sometimes the log host first replaces a node and is then lost instead of it. That node
+      // returns with old data.
       const replaced = random.chance(0.4) ? [second] : [];
       site.stopNodes(replaced);
       if (replaced.length > 0) await exercise.seconds(5, 8);
       const lost = [first, replaced.length > 0 ? logHost : second] as const;
       const replacements = [site.destroy([lost[0]])];
-      // Too short for healing. Every quorum in this gap includes the survivor, so nothing may be lost.
+      // The gap is too short for healing. Every quorum during it includes the survivor, so no write
+      // may be lost.
       await exercise.seconds(0.3, 1);
       replacements.push(site.destroy([lost[1]]));
       site.startNodes(replaced);
@@ -89,7 +91,8 @@ export const disasters = {
       const { nodes } = site.region.config;
       const { zone } = random.pick(nodes.filter(({ role }) => role === 'storage'));
       const lost = nodes.filter((node) => node.zone === zone).map(({ id }) => id);
-      // Outages elsewhere give the doomed zone every chance to acknowledge writes alone.
+      // Outages in other zones give the zone that will be lost every chance to acknowledge writes
+      // alone.
       const outages: ((() => unknown) | undefined)[] = [];
       for (const node of storageNodes.filter((each) => !lost.includes(each))) {
         if (!random.chance(0.6)) break;

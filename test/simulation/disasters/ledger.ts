@@ -40,8 +40,8 @@ export class Ledger {
   }
 
   /**
-   * After a restore. Transfers that were acknowledged before `keptMs` must be present, and those that
-   * were sent after `goneMs` must be absent.
+   * Adjusts the expectations after a restore. Transfers that were acknowledged before `keptMs` must
+   * be present, and those that were sent after `goneMs` must be absent.
    */
   rollBack(keptMs: number, goneMs: number): void {
     for (const transfer of this.#transfers.values()) {

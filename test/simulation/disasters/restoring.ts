@@ -13,7 +13,7 @@ import { Site } from './site.ts';
 
 /** Leaders keep one timestamp for each half second. */
 export const stampMs = 500;
-/** A mark's slots are read a little after its time. */
+/** The slots of a completeness mark are read up to this long after the mark's time. */
 const passMs = 1_000;
 
 async function restore(
@@ -75,7 +75,7 @@ export async function restoreAfterTotalLoss(exercise: Exercise): Promise<void> {
     throw new Error(`the restore is too old: ${behindMs} ms before the requested time`);
   const { atMs, provenMs } = restored;
   const calmMs = exercise.lastCalmMs(atMs);
-  // Nothing is proved of a time before the first mark.
+  // A restore can prove nothing about a time before the first completeness mark.
   const unprovedMs = atMs - (provenMs || restorableFromMs);
   if (calmMs === atMs && unprovedMs > archivedMs && restored.warnings.length === 0)
     throw new Error(`the restore proves too little: ${unprovedMs} ms before its time`);
@@ -83,8 +83,10 @@ export async function restoreAfterTotalLoss(exercise: Exercise): Promise<void> {
   exercise.isArchiveLost = false;
   // What the restore wrote must be durable.
   site.stopNodes(site.region.hosts);
-  for (const machine of site.region.machines.values())
-    Object.assign(machine, { hasBegun: true, isAway: false });
+  for (const machine of site.region.machines.values()) {
+    machine.hasBegun = true;
+    machine.isAway = false;
+  }
   site.start();
   await customers.audit();
   exercise.restorableFromMs = site.nowMs;

@@ -13,7 +13,7 @@ export interface SiteOptions {
   readonly seed: number;
   readonly times: RegionTimes;
   readonly events: Events;
-  /** Whether tables get their own groups. */
+  /** Whether tables get dedicated groups. */
   readonly places: boolean;
 }
 
@@ -44,7 +44,7 @@ export class Site {
     return this.#marker?.throughMs ?? 0;
   }
 
-  /** Why some node is not ready. */
+  /** Describes a node that is not ready, or is undefined if all are. */
   get unready(): string | undefined {
     const machine = [...this.region.machines.values()].find(({ ready }) => !ready);
     if (machine === undefined) return undefined;
@@ -80,7 +80,10 @@ export class Site {
     }
   }
 
-  /** Every process but the operator's stops. Returns what starts them again, on their old disks. */
+  /**
+   * Stops every process except the operator's. Returns a function that restarts them on their old
+   * disks.
+   */
   blackOut(): () => void {
     const { region, endpoints } = this;
     this.stopNodes(region.hosts);
@@ -93,7 +96,7 @@ export class Site {
     };
   }
 
-  /** The machines are gone, with their disks. Returns what brings empty ones in their place. */
+  /** Destroys the machines and their disks. Returns a function that starts empty replacements. */
   destroy(ids: readonly string[]): () => void {
     this.region.say(`${ids.join(', ')}: destroyed`);
     this.stopNodes(ids);
