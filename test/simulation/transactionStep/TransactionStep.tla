@@ -1,25 +1,26 @@
 ---------------------------- MODULE TransactionStep ----------------------------
 (***************************************************************************)
-(* One step of a transaction in a whole region, held to Transaction.  Of   *)
-(* the items it shows the one that the step is about, as key 1, and of the *)
-(* ledger its entry, as token 1.  Group 1 has that key, and group 2 is any *)
-(* other.  The tens of a transaction's number are the order of its stamp,  *)
-(* and the last digit is what it does to the item.                         *)
+(* Checks one transaction step of a simulated region against Transaction.  *)
+(* The state shows only the item that the step concerns, as key 1, and the *)
+(* transaction's ledger entry, as token 1.  Group 1 owns that key, and     *)
+(* group 2 stands for any other group.  In a transaction's number, the     *)
+(* tens give the order of its timestamp and the last digit gives its       *)
+(* operation on the item.                                                  *)
 (***************************************************************************)
 EXTENDS Transaction
 
-VARIABLE claim  \* what the code says it did: the action, and its arguments
+VARIABLE claim  \* the action and arguments that the code reports
 
 Kinds == <<"put", "insert", "delete", "check">>
 Numbers == {10 * order + kind - 1 : order \in 1 .. 9, kind \in DOMAIN Kinds}
 OpsByNumber == [t \in Numbers |-> <<Kinds[(t % 10) + 1]>>]
 OneToken == [t \in Numbers |-> 1]
 
-\* The keys of a transaction are those with which the ledger has listed it.
+\* A transaction's keys are the ones recorded in its ledger entry.
 KeysListed(t) == claim.keys
 NoVotesOfListed == [k \in DOMAIN votes[claim.t] |-> "none"]
 
-\* No guard looks at the history of the store.
+\* Replaces the store's history, which no guard reads.
 Unseen == 0
 
 By(action) == IF claim.action = action THEN {claim.t} ELSE {}
