@@ -133,7 +133,19 @@ function modelCells(files: FileSet, spec: string, all: readonly Declared<ModelRo
   ];
 }
 
+/** The replayed code of the specs that have no namesake in src/protocol. */
+const codeElsewhere: Readonly<Record<string, readonly string[]>> = {
+  ChildPlacement: ['src/services/metadata/children.ts'],
+  IndexBackfill: ['src/api/indexes/'],
+  IndexFeed: ['src/api/indexes/'],
+  IndexSplit: ['src/api/indexes/'],
+  ItemCommit: ['src/storage/items/itemStore.ts'],
+  PointInTime: ['src/services/backup/tableHistory.ts'],
+};
+
 function codeOf(files: FileSet, spec: string): string {
+  const listed = codeElsewhere[basename(spec, '.tla')];
+  if (listed !== undefined) return list(listed.map((path) => `\`${path}\``));
   const stem = `src/protocol/${lowerFirst(basename(spec, '.tla'))}`;
   if (files.has(`${stem}.ts`)) return `\`${stem}.ts\``;
   return [...files.keys()].some((file) => file.startsWith(`${stem}/`)) ? `\`${stem}/\`` : '–';
