@@ -1,6 +1,6 @@
 /**
  * What AWS's documentation says, held to the endpoint: a case for each sentence. With DYNAMODB_URL it is
- * held to whoever listens there, and has no tables yet: see docs/triad/tables.md.
+ * held to whoever listens there, and has no tables yet: see docs/triad/differences.md.
  */
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { answers } from './cases/answers.ts';
@@ -64,7 +64,7 @@ beforeAll(async () => {
 });
 
 it('holds for dynalite or DynamoDB Local', async ({ skip }) => {
-  skip(other === undefined, 'DYNAMODB_URL names neither: see docs/triad/tables.md');
+  skip(other === undefined, 'DYNAMODB_URL names neither: see docs/triad/differences.md');
   const { json } = await ask(endpoint.url, 'ListTables', '{}');
   expect(json['TableNames']).toContain('plain');
 });
