@@ -94,8 +94,6 @@ export async function metadataLoadChart(): Promise<Figure> {
       `${(100 * measures.warmHits).toFixed(1)} % of the requests`,
       `${Math.round(measures.oldTimes)} times what it was in the first ${stepMs} ms`,
       `${Math.round(timesOf(few, old, pointMs))} times over the first ${pointMs}`,
-      `asked ${measures.askedTimes.toFixed(2)} times as often`,
-      `${measures.errors} requests fail`,
       `${timesOf(few, p99Ms).toFixed(2)} times as long`,
       `${Math.round(timesOf(few, read, pointMs))} times as often`,
       `With ${manyTables} tables the p99 request takes ${timesOf(many, p99Ms).toFixed(1)} times`,
