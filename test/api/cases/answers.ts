@@ -1,4 +1,4 @@
-/** What operations give back: values, capacity and pages. */
+/** Cases for the contents of responses: return values, consumed capacity and pagination. */
 import { attributes, get, key, put, update } from './case.ts';
 import type { Case, Step } from './case.ts';
 import { one, queryNumbers as query } from './parts.ts';
@@ -25,51 +25,51 @@ const sorted = (n: number, more: object = {}): Step => [
   { TableName: 'numbers', Item: { ...key, n: { N: String(n) }, ...more } },
 ];
 const capacity: readonly Case[] = [
-  costs('A write of up to 1 KB', [put({}, total)], 1),
-  costs('A write of 1.6 KB', [put({ a: text(1600) }, total)], 2),
+  costs('A write of up to 1 KB costs one unit', [put({}, total)], 1),
+  costs('A write of 1.6 KB costs two units', [put({ a: text(1600) }, total)], 2),
   costs(
-    'The larger of the two: a smaller item replaces',
+    'A put is charged for the larger of the old and the new item',
     [put({ a: text(2500) }), put({}, total)],
     3,
   ),
   costs(
-    'The larger of the two: an update',
+    'An update is charged for the larger of the old and the new item',
     [put({ a: text(2500) }), update('REMOVE a', undefined, total)],
     3,
   ),
-  costs('The size of the deleted item', [put({ a: text(1600) }), remove(total)], 2),
-  costs('Deletion of a nonexistent item', [remove(total)], 1),
-  costs('A strongly consistent read', [put({ a: text(3500) }), get(total)], 1),
-  costs('10 KB are rounded to 12 KB', [put({ a: text(10_000) }), get(total)], 3),
+  costs('A delete is charged for the size of the deleted item', [put({ a: text(1600) }), remove(total)], 2),
+  costs('Deleting a nonexistent item costs one unit', [remove(total)], 1),
+  costs('A strongly consistent read of up to 4 KB costs one unit', [put({ a: text(3500) }), get(total)], 1),
+  costs('A read of 10 KB is rounded up to 12 KB', [put({ a: text(10_000) }), get(total)], 3),
   costs(
-    'All of the item, whatever is projected',
+    'A read is charged for the whole item, regardless of the projection',
     [put({ a: text(10_000), b: one }), get({ ...total, ProjectionExpression: 'b' })],
     3,
   ),
-  costs('An item that does not exist', [get(total)], 1),
-  costs('An eventually consistent read of it', [get({ ...total, ConsistentRead: false })], 0.5),
+  costs('Reading a nonexistent item costs one unit', [get(total)], 1),
+  costs('An eventually consistent read costs half as much', [get({ ...total, ConsistentRead: false })], 0.5),
   costs(
-    'A query is one read of all items',
+    'A query is charged as one read of the total size of its items',
     [sorted(1, { a: text(3000) }), sorted(2, { a: text(3000) }), query(total)],
     2,
     'numbers',
   ),
   costs(
-    'A filter changes nothing of it',
+    'A filter does not reduce the cost of a query',
     [sorted(1, { a: text(5000) }), query({ ...total, FilterExpression: 'attribute_exists(b)' })],
     2,
     'numbers',
   ),
-  costs('A query that finds nothing', [query(total)], 1, 'numbers'),
+  costs('A query that finds nothing costs one unit', [query(total)], 1, 'numbers'),
   {
-    ...{ says: 'INDEXES tells of the table too', page: 'API_GetItem' },
+    ...{ says: 'INDEXES also reports the capacity of the table', page: 'API_GetItem' },
     steps: [get({ ReturnConsumedCapacity: 'INDEXES' })],
     answer: {
       ConsumedCapacity: { TableName: 'plain', CapacityUnits: 1, Table: { CapacityUnits: 1 } },
     },
   },
   {
-    ...{ says: 'NONE', page: 'API_GetItem' },
+    ...{ says: 'NONE reports no consumed capacity', page: 'API_GetItem' },
     steps: [get({ ReturnConsumedCapacity: 'NONE' })],
     answer: {},
   },
@@ -147,12 +147,12 @@ const values: readonly Case[] = [
     wrongReturn(remove({ ReturnValues })),
   ]),
   {
-    ...{ says: 'ALL_OLD of no item: PutItem', page: 'API_PutItem' },
+    ...{ says: 'PutItem with ALL_OLD returns nothing for a new item', page: 'API_PutItem' },
     steps: [put({}, { ReturnValues: 'ALL_OLD' })],
     answer: {},
   },
   {
-    ...{ says: 'ALL_OLD: DeleteItem', page: 'API_DeleteItem' },
+    ...{ says: 'DeleteItem with ALL_OLD returns the deleted item', page: 'API_DeleteItem' },
     steps: [put({ a: one }), remove({ ReturnValues: 'ALL_OLD' })],
     answer: attributes({ a: one }),
   },
@@ -188,27 +188,27 @@ const start = (n: number): object => ({ ExclusiveStartKey: { ...key, n: { N: Str
 const page = 'Query.Pagination';
 const pages: readonly Case[] = [
   {
-    ...{ says: 'A key at the limit, though nothing is left', page },
+    ...{ says: 'A full page has a LastEvaluatedKey even if no items remain', page },
     steps: [...three, query({ Limit: 3 })],
     answer: { ...found(1, 2, 3), ...last(3) },
   },
   {
-    ...{ says: 'And then nothing more', page },
+    ...{ says: 'The page after the last item is empty', page },
     steps: [...three, query({ Limit: 3, ...start(3) })],
     answer: found(),
   },
   {
-    ...{ says: 'No key below the limit', page },
+    ...{ says: 'A page that is not full has no LastEvaluatedKey', page },
     steps: [...three, query({ Limit: 4 })],
     answer: found(1, 2, 3),
   },
   {
-    ...{ says: 'Backwards', page },
+    ...{ says: 'Pagination works in descending order', page },
     steps: [...three, query({ Limit: 1, ScanIndexForward: false, ...start(3) })],
     answer: { ...found(2), ...last(2) },
   },
   {
-    ...{ says: 'From a key that is not there', page },
+    ...{ says: 'A page can start from a key that does not exist', page },
     steps: [...three, query(start(1.5))],
     answer: found(2, 3),
   },
@@ -221,7 +221,7 @@ const pages: readonly Case[] = [
     answer: { Items: [], Count: 0, ScannedCount: 2, ...last(2) },
   },
   {
-    ...{ says: 'COUNT has pages too', page },
+    ...{ says: 'COUNT is paginated too', page },
     steps: [...three, query({ Limit: 2, Select: 'COUNT' })],
     answer: { Count: 2, ScannedCount: 2, ...last(2) },
   },

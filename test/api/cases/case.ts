@@ -1,22 +1,24 @@
 /**
- * A case is what AWS's documentation says, and requests that show it. `KEY` stands for a partition key
- * that no other case has. The tables that are there: see `tables.ts`.
+ * The type of an API test case, and builders for common requests. A case pairs a statement from
+ * AWS's documentation with requests that demonstrate it. The runner replaces the string `KEY` with
+ * a partition key that is unique to the case. The shared tables are defined in `tables.ts`.
  */
 export type Step = readonly [operation: string, request: object];
 
 export interface Case {
-  /** A sentence of the documentation, and the page that it is from, or the thread where a user of AWS quotes it. */
+  /** The test title: a quotation or paraphrase of the behaviour that `page` describes. */
   readonly says: string;
+  /** The page of AWS's documentation, or a thread in which an AWS user quotes the behaviour. */
   readonly page: string;
-  /** All but the last one prepare it. */
+  /** The last step is the request under test. The earlier steps set it up and must succeed. */
   readonly steps: readonly Step[];
-  /** Of the last step: the whole answer. */
+  /** The complete expected response to the last step. */
   readonly answer?: object;
-  /** Or a part of it. */
+  /** Fields that the response to the last step must contain. */
   readonly part?: object;
-  /** The last step is done again until its answer is that. */
+  /** Whether to repeat the last step until its response matches. */
   readonly isEventual?: boolean;
-  /** Or the name of its error, and how its message begins. */
+  /** The expected error of the last step: its name, and a prefix of its message. */
   readonly refused?: readonly [name: string, message?: string];
 }
 

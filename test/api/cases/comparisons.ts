@@ -1,4 +1,7 @@
-/** Comparisons and functions on every type: in conditions of writes, and in filters of queries. */
+/**
+ * Cases for comparisons and functions on every data type, both in write conditions and in query
+ * filters.
+ */
 import { attributes, key, put } from './case.ts';
 import type { Case } from './case.ts';
 

@@ -7,7 +7,7 @@ const item = {
   ...{ colours: { SS: ['Red', 'Blue'] }, b: { B: 'AQL/' } },
 };
 
-/** The condition holds for the item, or does not, with these values. */
+/** Builds a case that expects a conditional put on `item` to succeed exactly if `holds` is true. */
 const tested = (
   says: string,
   condition: string,
@@ -34,9 +34,9 @@ const five = { ':a': { N: '5' } };
 
 export const conditions: readonly Case[] = [
   tested('a = b - true if a is equal to b', 'a = :a', { ':a': { N: '5.0' } }, true),
-  tested('a = b - also of a value and itself', ':a = :a', five, true),
-  tested('Parentheses around the operand of a function', 'size((l)) < :a', five, true),
-  tested('Parentheses around the one operand of IN', 'a IN ((:a))', five, true),
+  tested('a = b - a value is equal to itself', ':a = :a', five, true),
+  tested('The operand of a function may be in parentheses', 'size((l)) < :a', five, true),
+  tested('The only operand of IN may be in parentheses', 'a IN ((:a))', five, true),
   tested('a <> b - true if a is not equal to b', 'a <> :a', five, false),
   tested('a < b - true if a is less than b', 'a < :a', { ':a': { N: '10' } }, true),
   tested('a <= b - true if a is less than or equal to b', 'a <= :a', { ':a': { N: '-5' } }, false),

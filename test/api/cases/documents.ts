@@ -1,4 +1,4 @@
-/** Updates of documents, as programs write them: counters, lists, maps and sets in one another. */
+/** Cases for typical updates and projections of nested counters, lists, maps and sets. */
 import { attributes, get, key, put, update } from './case.ts';
 import type { Case } from './case.ts';
 
@@ -99,12 +99,12 @@ export const documents: readonly Case[] = [
     answer: attributes(after),
   })),
   ...refused.map(([before, expression, values, message]): Case => ({
-    ...{ says: `Refused: ${shown(before, expression)}`, page },
+    ...{ says: `Rejects ${shown(before, expression)}`, page },
     steps: [put(before), update(expression, values)],
     refused: ['ValidationException', message],
   })),
   ...paths.map(([ProjectionExpression, found]): Case => ({
-    ...{ says: `Only ${ProjectionExpression}`, page: 'Expressions.ProjectionExpressions' },
+    ...{ says: `Projects ${ProjectionExpression}`, page: 'Expressions.ProjectionExpressions' },
     steps: [
       put({ a: M({ b: L(1, 2), c: N(3) }), l: L(1, 2, 3), 'x.y': N(1) }),
       get({
@@ -117,12 +117,12 @@ export const documents: readonly Case[] = [
     answer: { Item: found },
   })),
   {
-    ...{ says: 'What only removes makes no item', page: 'API_UpdateItem' },
+    ...{ says: 'An update that only removes attributes does not create an item', page: 'API_UpdateItem' },
     steps: [update('REMOVE a'), get()],
     answer: {},
   },
   {
-    ...{ says: 'An update makes the item where there is none', page: 'API_UpdateItem' },
+    ...{ says: 'An update creates the item if it does not exist', page: 'API_UpdateItem' },
     steps: [update('ADD a :a', { ':a': N(1) }), get()],
     answer: { Item: { ...key, a: N(1) } },
   },

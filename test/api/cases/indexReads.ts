@@ -1,4 +1,4 @@
-/** What indexes can be asked for, and what of it they refuse. */
+/** Cases for valid and invalid queries of secondary indexes. */
 import { key } from './case.ts';
 import type { Case, Step } from './case.ts';
 import { invalid, one, S } from './parts.ts';

@@ -1,4 +1,4 @@
-/** What `UpdateTable` refuses to do to global secondary indexes, and what it answers. */
+/** Cases for creating, updating and deleting global secondary indexes with `UpdateTable`. */
 import { expect } from 'vitest';
 import type { Case, Step } from './case.ts';
 
@@ -32,7 +32,7 @@ const provisioned = { ProvisionedThroughput: units };
 
 const taken: readonly Case[] = [
   {
-    says: 'When switching from pay-per-request to provisioned capacity, initial provisioned capacity values must be set, beside a new index too.',
+    says: 'When switching from pay-per-request to provisioned capacity, initial provisioned capacity values must be set, even if the request also creates an index.',
     page: 'API_UpdateTable',
     steps: [
       make('indexed-switch'),
@@ -193,7 +193,7 @@ const refused: readonly Case[] = [
     ],
   },
   {
-    says: 'An attribute has one type in all keys of a table and its indexes.',
+    says: 'An attribute must have the same type in all keys of a table and its indexes.',
     page: 'API_AttributeDefinition',
     steps: [
       make('indexed12'),
@@ -213,7 +213,7 @@ const refused: readonly Case[] = [
     refused: ['ValidationException'],
   },
   {
-    says: 'The index gets no throughput that it has already.',
+    says: 'An update that leaves the throughput of an index unchanged is rejected.',
     page: 'API_UpdateTable',
     steps: [
       withIndex('indexed14', provisioned, provisioned),

@@ -1,4 +1,4 @@
-/** What secondary indexes refuse of the items of their table. */
+/** Cases for the constraints that secondary indexes place on the items of their table. */
 import { key } from './case.ts';
 import type { Case, Step } from './case.ts';
 import { invalid, one, S } from './parts.ts';
@@ -30,19 +30,19 @@ const attempted = 'The update expression attempted to update';
 
 const keys: readonly Case[] = [
   refused(
-    'The partition key of an index has 2048 bytes at most',
+    'The partition key of an index is limited to 2048 bytes',
     'github.com/wellcomecollection/platform/issues/2285',
     [put(global, { g: text(2_049) })],
     `${invalid}Size limit exceeded for Index Key g Actual Size: 2049 bytes Max Size: 2048 bytes IndexName: keys-only`,
   ),
   refused(
-    'The sort key of an index has 1024 bytes at most',
+    'The sort key of an index is limited to 1024 bytes',
     'GSI.OnlineOps.ViolationDetection',
     [update(global, 'SET t = :v', text(1_025))],
     `${invalid}Size limit exceeded for Index Key t Actual Size: 1025 bytes Max Size: 1024 bytes`,
   ),
   refused(
-    'A query of an index asks for no empty key',
+    'A query of an index rejects an empty key',
     'github.com/praetorian-inc/chariot-ui/issues/353',
     [
       [
@@ -64,7 +64,7 @@ const keys: readonly Case[] = [
     `${notValid}${attempted} a secondary index key to a value that is not supported. ${empty}`,
   ),
   refused(
-    'the data types for the index key attributes must match, whatever the condition',
+    'the data types for the index key attributes must match, even if the condition is false',
     'GSI',
     [update(global, 'SET g = :v', one, { ConditionExpression: 'attribute_exists(k)' })],
     `${invalid}Type mismatch for Index Key g Expected: S Actual: N IndexName: keys-only`,
@@ -84,32 +84,35 @@ const keys: readonly Case[] = [
 ];
 
 const local = 'with-local';
-/** An item with `n` and `b` has 15 bytes beside the text; `by-n` has all, `by-n-with-a` 14. */
+/**
+ * The longest string in `b` that fits the limit. An item with `n` and `b` takes 15 bytes besides
+ * that string. Its entry in `by-n` is a full copy, and its entry in `by-n-with-a` takes 14 bytes.
+ */
 const most = (400 * 1_024 - 14) / 2 - 15;
 const together =
   "There is a 400 KB limit on the total of the size of an item's data in the table and of corresponding entries in all local secondary indexes";
 
 const sizes: readonly Case[] = [
   {
-    says: `${together}: so much is taken`,
+    says: `${together}: an item at the limit is accepted`,
     page: 'Constraints',
     steps: [put(local, { n: one, b: text(most) })],
     answer: {},
   },
   refused(
-    `${together}: a put`,
+    `${together}: a larger put is rejected`,
     'Constraints',
     [put(local, { n: one, b: text(most + 1) })],
     'Item size has exceeded the maximum allowed size',
   ),
   refused(
-    `${together}: an item that has no entry until it is updated`,
+    `${together}: an update that adds the item to an index is rejected`,
     'Constraints',
     [put(local, { b: text(most + 1) }), update(local, 'SET n = :v', one)],
     'Item size to update has exceeded the maximum allowed size',
   ),
   {
-    says: `${together}: in a transaction`,
+    says: `${together}: a transaction that exceeds it is cancelled`,
     page: 'Constraints',
     steps: [
       put(local, { b: text(most + 1) }),

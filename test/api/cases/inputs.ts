@@ -1,4 +1,7 @@
-/** What is checked of each parameter for itself, before anything else of a request. */
+/**
+ * Cases for the type and constraint checks of individual parameters, which run before all other
+ * validation.
+ */
 import { key, put } from './case.ts';
 import type { Case, Step } from './case.ts';
 

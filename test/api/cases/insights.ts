@@ -1,4 +1,4 @@
-/** How contributor insights are switched on and off, described and listed. */
+/** Cases for enabling, disabling, describing and listing contributor insights. */
 import { expect } from 'vitest';
 import type { Case, Step } from './case.ts';
 
@@ -47,13 +47,13 @@ const page = 'API_UpdateContributorInsights';
 
 export const insights: readonly Case[] = [
   {
-    says: 'a new table has none',
+    says: 'a new table has insights disabled',
     page,
     steps: [make(TableName), describe()],
     answer: is('DISABLED'),
   },
   {
-    says: 'nor is any listed',
+    says: 'a new table has no insights to list',
     page,
     steps: [list()],
     answer: { ContributorInsightsSummaries: [] },
@@ -76,7 +76,7 @@ export const insights: readonly Case[] = [
     },
   },
   {
-    says: 'an index has a mode of its own',
+    says: 'an index has its own mode',
     page,
     steps: [...both, describe(index)],
     part: { ...is('ENABLED'), ...index, ...throttled, ...rules('insights-by-s', 'PKT') },
@@ -99,7 +99,7 @@ export const insights: readonly Case[] = [
     part: { ContributorInsightsSummaries: [all], NextToken: expect.any(String) as unknown },
   },
   {
-    says: 'they are switched off again',
+    says: 'insights can be disabled again',
     page,
     steps: [update('ENABLE'), update('DISABLE'), describe()],
     part: is('DISABLED'),
@@ -111,7 +111,7 @@ export const insights: readonly Case[] = [
     list({ TableName: 'none' }),
   ].map((step): Case => {
     return {
-      says: `a nonexistent table or index: ${JSON.stringify(step)}`,
+      says: `rejects a nonexistent table or index: ${JSON.stringify(step)}`,
       page,
       steps: [step],
       refused: ['ResourceNotFoundException'],
@@ -123,7 +123,7 @@ export const insights: readonly Case[] = [
     list({ NextToken: '?' }),
   ].map((step): Case => {
     return {
-      says: `a wrong parameter: ${JSON.stringify(step)}`,
+      says: `rejects an invalid parameter: ${JSON.stringify(step)}`,
       page,
       steps: [step],
       refused: ['ValidationException'],

@@ -1,4 +1,6 @@
-/** What a query may ask of keys, and where it may go on. */
+/**
+ * Cases for the key conditions and starting keys of queries, and for the limits of `BatchGetItem`.
+ */
 import { key } from './case.ts';
 import type { Case, Step } from './case.ts';
 import { inNumbers, N, one, queryNumbers, S } from './parts.ts';
@@ -65,28 +67,28 @@ const conditions: readonly Case[] = (
     ['k >= :k', {}, 'Query key condition not supported'],
   ] as const
 ).map(([text, values, message]) =>
-  refused(`No key condition: ${text}`, asked(text, values), message),
+  refused(`Rejects the key condition: ${text}`, asked(text, values), message),
 );
 
 const values: readonly Case[] = [
   refused(
-    'The condition of the keys is read first',
+    'The key condition is parsed before other expressions',
     asked('k = ', {}, { FilterExpression: 'a = ', ProjectionExpression: 'a a' }),
     'Invalid KeyConditionExpression: Syntax error; token: "<EOF>"',
   ),
-  refused('A key is no empty string', asked('k = :k', { ':k': S('') }), `${empty}k`),
+  refused('A key cannot be an empty string', asked('k = :k', { ':k': S('') }), `${empty}k`),
   refused(
-    'No sort key begins with nothing',
+    'The prefix in begins_with cannot be empty',
     asked('k = :k AND begins_with(s, :s)', { ':s': S('') }, {}, 'texts'),
     `${empty}s`,
   ),
   refused(
-    'A key has the type of its table',
+    'A key value must have the type that the table defines',
     asked('k = :k AND n = :n', { ':n': S('1') }),
     'One or more parameter values were invalid: Condition parameter type does not match schema type',
   ),
   refused(
-    'The first 2048 bytes of a partition key are all of it',
+    'A partition key is limited to 2048 bytes',
     asked('k = :k', { ':k': S('x'.repeat(2049)) }),
     'One or more parameter values were invalid: Size of hashkey has exceeded the maximum size limit',
   ),
@@ -101,12 +103,12 @@ const found = (...all: string[]): object => ({
 const page = 'API_Query';
 const starts: readonly Case[] = [
   refused(
-    'A starting key is in the range that is asked for',
+    'A starting key must be in the queried range',
     asked('k = :k AND n > :n', { ':n': N('2') }, from('1')),
     'The provided starting key does not match the range key predicate',
   ),
   refused(
-    'Nor is one in it that the range merely begins with',
+    'A starting key that is only a prefix of the begins_with value is out of range',
     asked(
       'k = :k AND begins_with(s, :s)',
       { ':s': S('abc') },
@@ -116,7 +118,7 @@ const starts: readonly Case[] = [
     'The provided starting key does not match the range key predicate',
   ),
   {
-    says: 'A starting key need not be of an item.',
+    says: 'A starting key need not belong to an existing item.',
     ...{ page, steps: [...three, queryNumbers(from('1.5'))] },
     answer: found('2', '3'),
   },
@@ -126,7 +128,7 @@ const starts: readonly Case[] = [
     answer: found(),
   },
   {
-    says: 'The value may stand before the attribute.',
+    says: 'The value may come before the attribute in a comparison.',
     ...{ page, steps: [...three, asked(':n < n AND k = :k', { ':n': N('2') })] },
     answer: found('3'),
   },
@@ -151,7 +153,7 @@ const batches: readonly Case[] = [
         },
       ],
     ],
-    // Whole items count, whatever is projected.
+    // The limit applies to the size of whole items, regardless of the projection.
     answer: {
       Responses: { 'with-large': large.slice(0, 52).map((item) => ({ n: item.n })) },
       UnprocessedKeys: { 'with-large': { Keys: large.slice(52), ProjectionExpression: 'n' } },

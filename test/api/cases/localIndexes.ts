@@ -1,4 +1,7 @@
-/** Local secondary indexes: consistent at once, in the order of another sort key. */
+/**
+ * Cases for local secondary indexes, which are strongly consistent and order a partition's items by
+ * another sort key.
+ */
 import type { Case, Step } from './case.ts';
 
 const index = (IndexName: string, sort: string, Projection: object, hash = 'k'): object => ({
@@ -143,7 +146,7 @@ export const localIndexes: readonly Case[] = [
     answer: found(c),
   },
   {
-    says: 'A key condition on the sort key of the index: n BETWEEN.',
+    says: 'A key condition can use BETWEEN on the sort key of the index.',
     page: 'API_Query',
     steps: [
       ...three,
@@ -163,7 +166,7 @@ export const localIndexes: readonly Case[] = [
       ['begins_with(t, :t)', ['d', 'c']],
     ] as const
   ).map(([condition, sorts]): Case => ({
-    says: `Texts that begin others stand before them: ${condition}`,
+    says: `A string sorts before the strings that it is a prefix of: ${condition}`,
     page: 'API_Query',
     steps: [
       ...three,
@@ -197,7 +200,7 @@ export const localIndexes: readonly Case[] = [
     ],
   },
   {
-    says: 'The same of what an update makes of it.',
+    says: 'An update must also give an index key attribute the defined type.',
     page: lsi,
     steps: [
       put('a', {}),

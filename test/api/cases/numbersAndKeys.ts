@@ -1,4 +1,6 @@
-/** What attributes and keys may be, and what is told of those that are not. */
+/**
+ * Cases for valid numbers, attribute values and keys, and for the errors that invalid ones cause.
+ */
 import { attributes, get, key, put } from './case.ts';
 import type { Case, Step } from './case.ts';
 
@@ -24,7 +26,7 @@ const kept = Object.entries({
   ...{ [nines]: nines, [`0.${nines}`]: `0.${nines}`, [`${nines}000`]: `${nines}000` },
   '9.9999999999999999999999999999999999999E+125': `${nines}${'0'.repeat(88)}`,
 }).map(([given, N]): Case => ({
-  ...{ says: `A number has one text: ${given}`, page: naming },
+  ...{ says: `A number is normalized: ${given}`, page: naming },
   steps: [put({ a: { N: given } }), get()],
   answer: { Item: { ...key, a: { N } } },
 }));
@@ -44,8 +46,8 @@ const wrongNumbers = Object.entries({
     ]),
   ),
 }).flatMap(([N, message]) => [
-  refused(`No number: ${N}`, put({ a: { N } }), message),
-  refused(`No number in a set: ${N}`, put({ a: { NS: ['1', N] } }), message),
+  refused(`Rejects an invalid number: ${N}`, put({ a: { N } }), message),
+  refused(`Rejects an invalid number in a set: ${N}`, put({ a: { NS: ['1', N] } }), message),
 ]);
 
 const one = 'must contain exactly one of the supported datatypes';
@@ -56,31 +58,31 @@ const values: readonly Case[] = [
     answer: { Item: { ...key, a: { SS: ['', 'x'] }, b: { BS: ['', 'AA=='] }, c: { B: '' } } },
   },
   refused(
-    'One type each',
+    'A value cannot have two types',
     put({ a: { S: 'x', N: '1' } }),
     `Supplied AttributeValue has more than one datatypes set, ${one}`,
   ),
-  refused('Some type', put({ a: {} }), `Supplied AttributeValue is empty, ${one}`),
-  refused('One of ten types', put({ a: { X: 'x' } }), `Supplied AttributeValue is empty, ${one}`),
+  refused('A value must have a type', put({ a: {} }), `Supplied AttributeValue is empty, ${one}`),
+  refused('A value must have one of the ten supported types', put({ a: { X: 'x' } }), `Supplied AttributeValue is empty, ${one}`),
   refused(
-    'Some type within a list',
+    'A list element must have a type',
     put({ a: { L: [{}] } }),
     `Supplied AttributeValue is empty, ${one}`,
   ),
   refused(
-    'Null is true',
+    'NULL must be true',
     put({ a: { NULL: false } }),
     `${invalid}Null attribute value types must have the value of true`,
   ),
-  refused('No empty sets: NS', put({ a: { NS: [] } }), `${invalid}An number set  may not be empty`),
-  refused('No empty sets: BS', put({ a: { BS: [] } }), `${invalid}Binary sets should not be empty`),
+  refused('A set cannot be empty: NS', put({ a: { NS: [] } }), `${invalid}An number set  may not be empty`),
+  refused('A set cannot be empty: BS', put({ a: { BS: [] } }), `${invalid}Binary sets should not be empty`),
   refused(
-    'Unique values: SS',
+    'A set cannot contain duplicates: SS',
     put({ a: { SS: ['x', 'y', 'x'] } }),
     `${invalid}Input collection [x, y, x] contains duplicates.`,
   ),
   ...[{ S: 1 }, { N: 1 }, { SS: 'x' }, { L: {} }, { M: [] }, { BOOL: 'true' }].map((a): Case => ({
-    ...{ says: `JSON of another type: ${JSON.stringify(a)}`, page: 'Programming.LowLevelAPI' },
+    ...{ says: `Rejects the wrong JSON type: ${JSON.stringify(a)}`, page: 'Programming.LowLevelAPI' },
     steps: [put({ a })],
     refused: ['SerializationException'],
   })),
@@ -90,7 +92,10 @@ const notOfSchema = 'The provided key element does not match the schema';
 const noEmpty = (kind: string, name: string): string =>
   'One or more parameter values are not valid. The AttributeValue for a key attribute cannot ' +
   `contain an empty ${kind} value. Key: ${name}`;
-/** The key of a case has 8 characters. */
+/**
+ * 2043 bytes, just under the limit. The runner replaces `KEY` only where it is a whole string, so
+ * this prefix is not expanded to the case's 8-character key.
+ */
 const longest = `KEY${'x'.repeat(2040)}`;
 const long = 'x'.repeat(2049);
 const ofHash = `${invalid}Size of hashkey has exceeded the maximum size limit of2048 bytes`;
@@ -99,15 +104,15 @@ const keyed = ['GetItem', 'DeleteItem', 'UpdateItem'].flatMap((operation) => {
   const step = (Key: object, TableName = 'plain'): Step => [operation, { TableName, Key }];
   const page = `API_${operation}`;
   return [
-    refused(`${operation}: no key`, step({}), notOfSchema, page),
-    refused(`${operation}: another attribute`, step({ other: key.k }), notOfSchema, page),
-    refused(`${operation}: one attribute more`, step({ ...key, other: key.k }), notOfSchema, page),
-    refused(`${operation}: another type`, step({ k: { N: '1' } }), notOfSchema, page),
-    refused(`${operation}: the sort key too`, step(key, 'numbers'), notOfSchema, page),
-    refused(`${operation}: an empty key`, step({ k: { S: '' } }), noEmpty('string', 'k'), page),
-    refused(`${operation}: a long key`, step({ k: { S: long } }), ofHash, page),
+    refused(`${operation} rejects a missing key`, step({}), notOfSchema, page),
+    refused(`${operation} rejects a key with the wrong attribute`, step({ other: key.k }), notOfSchema, page),
+    refused(`${operation} rejects a key with an extra attribute`, step({ ...key, other: key.k }), notOfSchema, page),
+    refused(`${operation} rejects a key of the wrong type`, step({ k: { N: '1' } }), notOfSchema, page),
+    refused(`${operation} rejects a missing sort key`, step(key, 'numbers'), notOfSchema, page),
+    refused(`${operation} rejects an empty key`, step({ k: { S: '' } }), noEmpty('string', 'k'), page),
+    refused(`${operation} rejects an oversized key`, step({ k: { S: long } }), ofHash, page),
     refused(
-      `${operation}: a long sort key`,
+      `${operation} rejects an oversized sort key`,
       step({ ...key, s: { S: long.slice(1024) } }, 'texts'),
       ofRange,
       page,
@@ -116,22 +121,22 @@ const keyed = ['GetItem', 'DeleteItem', 'UpdateItem'].flatMap((operation) => {
 });
 const item = (Item: object, TableName = 'plain'): Step => ['PutItem', { TableName, Item }];
 const putKeys: readonly Case[] = [
-  refused('PutItem: no key', item({ a: key.k }), `${invalid}Missing the key k in the item`),
-  refused('PutItem: no sort key', item(key, 'numbers'), `${invalid}Missing the key n in the item`),
+  refused('PutItem rejects a missing key', item({ a: key.k }), `${invalid}Missing the key k in the item`),
+  refused('PutItem rejects a missing sort key', item(key, 'numbers'), `${invalid}Missing the key n in the item`),
   refused(
-    'PutItem: another type',
+    'PutItem rejects a key of the wrong type',
     item({ k: { N: '1' } }),
     `${invalid}Type mismatch for key k expected: S actual: N`,
   ),
-  refused('PutItem: an empty key', item({ k: { S: '' } }), noEmpty('string', 'k')),
+  refused('PutItem rejects an empty key', item({ k: { S: '' } }), noEmpty('string', 'k')),
   refused(
-    'PutItem: an empty binary key',
+    'PutItem rejects an empty binary key',
     item({ ...key, b: { B: '' } }, 'bytes'),
     noEmpty('binary', 'b'),
   ),
-  refused('PutItem: a long key', item({ k: { S: long } }), ofHash),
+  refused('PutItem rejects an oversized key', item({ k: { S: long } }), ofHash),
   refused(
-    'PutItem: a long sort key',
+    'PutItem rejects an oversized sort key',
     item({ ...key, s: { S: 'ä'.repeat(513) } }, 'texts'),
     ofRange,
   ),
@@ -144,7 +149,7 @@ const putKeys: readonly Case[] = [
     part: { Attributes: { a: { N: '1' } } },
   },
   {
-    ...{ says: 'A key that is a number has one value', page: naming },
+    ...{ says: 'Different notations of a number are the same key', page: naming },
     steps: [
       item({ ...key, n: { N: '10.0' }, a: { N: '1' } }, 'numbers'),
       ['GetItem', { TableName: 'numbers', ConsistentRead: true, Key: { ...key, n: { N: '1e1' } } }],
@@ -152,7 +157,7 @@ const putKeys: readonly Case[] = [
     answer: { Item: { ...key, n: { N: '10' }, a: { N: '1' } } },
   },
   {
-    ...{ says: 'PutItem replaces an item whole', page: 'API_PutItem' },
+    ...{ says: 'PutItem replaces the whole item', page: 'API_PutItem' },
     steps: [put({ a: { N: '1' } }), put({ b: { N: '1' } }, { ReturnValues: 'ALL_OLD' })],
     answer: attributes({ a: { N: '1' } }),
   },

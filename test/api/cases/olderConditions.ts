@@ -1,4 +1,7 @@
-/** Conditions as clients wrote them before there were expressions. */
+/**
+ * Cases for the legacy conditional parameters (`Expected`, `QueryFilter`), which predate
+ * expressions.
+ */
 import { attributes, key, put } from './case.ts';
 import type { Case } from './case.ts';
 import { B, inNumbers, invalid, listed, N, one, query, S, set } from './parts.ts';
@@ -191,15 +194,15 @@ const expects = (says: string, condition: object, holds: boolean, more: object =
 const or = { ConditionalOperator: 'OR' };
 const both: readonly Case[] = [
   expects('If you supply a Value all by itself, it must be equal', { a: { Value: one } }, true),
-  expects('Otherwise the condition fails', { a: { Value: N('2') } }, false),
-  expects('Exists is true: the value must be there', { a: { Exists: true, Value: one } }, true),
-  expects('Exists is false, and it is there', { a: { Exists: false } }, false),
-  expects('Exists is false, and it is not there', { other: { Exists: false } }, true),
-  expects('AND by default', { a: { Value: one }, b: { Value: N('2') } }, false),
-  expects('OR: at least one is true', { a: { Value: one }, b: { Value: N('2') } }, true, or),
-  expects('OR: none is true', { a: { Exists: false }, b: { Value: N('2') } }, false, or),
+  expects('The condition fails if the Value differs', { a: { Value: N('2') } }, false),
+  expects('Exists: true passes if the attribute has the Value', { a: { Exists: true, Value: one } }, true),
+  expects('Exists: false fails if the attribute exists', { a: { Exists: false } }, false),
+  expects('Exists: false passes if the attribute is missing', { other: { Exists: false } }, true),
+  expects('Conditions are combined with AND by default', { a: { Value: one }, b: { Value: N('2') } }, false),
+  expects('OR passes if at least one condition is true', { a: { Value: one }, b: { Value: N('2') } }, true, or),
+  expects('OR fails if no condition is true', { a: { Exists: false }, b: { Value: N('2') } }, false, or),
   {
-    ...{ says: 'ConditionalOperator goes with a map of conditions', page },
+    ...{ says: 'ConditionalOperator requires a map of conditions', page },
     steps: [put({}, { ConditionalOperator: 'AND' })],
     refused: [
       'ValidationException',
@@ -207,7 +210,7 @@ const both: readonly Case[] = [
     ],
   },
   {
-    ...{ says: 'ConditionalOperator combines two conditions or more', page },
+    ...{ says: 'ConditionalOperator requires at least two conditions', page },
     steps: [put({}, { ...or, Expected: { a: { Exists: false } } })],
     refused: [
       'ValidationException',

@@ -1,4 +1,7 @@
-/** Requests without expressions, as clients still send them. */
+/**
+ * Cases for the legacy parameters that predate expressions: `AttributeUpdates`, `KeyConditions`,
+ * `ScanFilter` and `AttributesToGet`.
+ */
 import { attributes, get, key, put } from './case.ts';
 import type { Case, Step } from './case.ts';
 import { B, inNumbers, invalid, listed, N, one, partition, query, S, set } from './parts.ts';
@@ -23,22 +26,22 @@ const take = (Value: object): object => ({ a: { Action: 'DELETE', Value } });
 const updates: readonly Case[] = [
   changed('PUT replaces a value', { a: one }, { a: { Action: 'PUT', Value: set } }, { a: set }),
   changed('PUT is the default', {}, { a: { Value: one } }, { a: one }),
-  changed('A name is a name, and no path', {}, { 'a.b[0]': { Value: one } }, { 'a.b[0]': one }),
+  changed('An attribute name is not parsed as a path', {}, { 'a.b[0]': { Value: one } }, { 'a.b[0]': one }),
   changed(
     'DELETE removes an attribute',
     { a: one, b: one },
     { a: { Action: 'DELETE' } },
     { b: one },
   ),
-  changed('DELETE of what is not there', { b: one }, { a: { Action: 'DELETE' } }, { b: one }),
+  changed('DELETE of a missing attribute does nothing', { b: one }, { a: { Action: 'DELETE' } }, { b: one }),
   changed('DELETE subtracts a set', { a: { NS: ['1', '2'] } }, take({ NS: ['2'] }), {
     a: { NS: ['1'] },
   }),
-  changed('No set is left empty', { a: set }, take(set), {}),
+  changed('DELETE removes a set that becomes empty', { a: set }, take(set), {}),
   changed('ADD adds a number', { a: N('5') }, add(N('-7')), { a: N('-2') }),
-  changed('ADD begins with 0', {}, add(N('3')), { a: N('3') }),
+  changed('ADD treats a missing number as 0', {}, add(N('3')), { a: N('3') }),
   changed('ADD adds to a set', { a: set }, add({ SS: ['x', 'y'] }), { a: { SS: ['x', 'y'] } }),
-  changed('ADD makes a set', {}, add({ BS: ['AQ=='] }), { a: { BS: ['AQ=='] } }),
+  changed('ADD creates a missing set', {}, add({ BS: ['AQ=='] }), { a: { BS: ['AQ=='] } }),
   refusedChange(
     'The type must match: ADD',
     { a: S('x') },
@@ -46,13 +49,13 @@ const updates: readonly Case[] = [
     'Type mismatch for attribute to update',
   ),
   refusedChange(
-    'Sets of one type: ADD',
+    'The set types must match: ADD',
     { a: set },
     add({ NS: ['1'] }),
     'Type mismatch for attribute to update',
   ),
   refusedChange(
-    'Sets of one type: DELETE',
+    'The set types must match: DELETE',
     { a: set },
     take({ NS: ['1'] }),
     'Type mismatch for attribute to update',
@@ -67,7 +70,7 @@ const updates: readonly Case[] = [
     );
   }),
   refusedChange(
-    'DELETE with a value is for sets',
+    'DELETE with a value only supports sets',
     {},
     take(one),
     `${invalid}DELETE action with value is not supported for the type N`,
@@ -101,7 +104,7 @@ const updates: readonly Case[] = [
     answer: { Item: { ...key, a: one } },
   },
   {
-    ...{ says: 'Expected goes with AttributeUpdates', page: 'API_UpdateItem' },
+    ...{ says: 'Expected can be combined with AttributeUpdates', page: 'API_UpdateItem' },
     steps: [
       put({ a: one }),
       change(
@@ -142,7 +145,7 @@ const reads: readonly Case[] = [
   ranged('GE', ['0'], '0', '1', '10'),
   ranged('BETWEEN', ['0', '9'], '0', '1'),
   refusedQuery(
-    'The partition key as an EQ condition',
+    'The condition on the partition key must be EQ',
     { KeyConditions: { k: listed('GT', S('x')) } },
     'Query key condition not supported',
   ),
@@ -152,12 +155,12 @@ const reads: readonly Case[] = [
     'Query condition missed key schema element: k',
   ),
   refusedQuery(
-    'Only on the primary key',
+    'KeyConditions can only name key attributes',
     { KeyConditions: { ...partition, a: listed('EQ', one) } },
     'Query condition missed key schema element: n',
   ),
   refusedQuery(
-    'One or two conditions',
+    'KeyConditions must have one or two conditions',
     { KeyConditions: {} },
     'Conditions can be of length 1 or 2 only',
   ),
@@ -167,7 +170,7 @@ const reads: readonly Case[] = [
     'Attempted conditional constraint is not an indexable operation',
   ),
   refusedQuery(
-    'A key has one type',
+    'A key value must have the type that the table defines',
     { KeyConditions: { ...partition, n: listed('EQ', S('1')) } },
     `${invalid}Condition parameter type does not match schema type`,
   ),
@@ -177,12 +180,12 @@ const reads: readonly Case[] = [
     'QueryFilter can only contain non-primary key attributes: Primary key attribute: n',
   ),
   refusedQuery(
-    'Select: no attributes to get',
+    'Select COUNT cannot be combined with AttributesToGet',
     { Select: 'COUNT', AttributesToGet: ['n'] },
     'Cannot specify the AttributesToGet when choosing to get only the Count',
   ),
   refusedQuery(
-    'A condition has an operator',
+    'A condition must have an operator',
     { QueryFilter: { a: {} } },
     "1 validation error detected: Value null at 'queryFilter.a.member.comparisonOperator' failed to satisfy constraint: Member must not be null",
   ),
@@ -215,7 +218,7 @@ const reads: readonly Case[] = [
     part: { Items: [{ a: one }] },
   },
   {
-    ...{ says: 'AttributesToGet: only those that are there', page: `${page}.AttributesToGet` },
+    ...{ says: 'AttributesToGet omits missing attributes', page: `${page}.AttributesToGet` },
     steps: [put({ a: one, b: one }), get({ AttributesToGet: ['a', 'other'] })],
     answer: { Item: { a: one } },
   },
@@ -225,7 +228,7 @@ const reads: readonly Case[] = [
     answer: { Item: {} },
   },
   {
-    ...{ says: 'AttributesToGet names each once', page: `${page}.AttributesToGet` },
+    ...{ says: 'AttributesToGet rejects duplicate names', page: `${page}.AttributesToGet` },
     steps: [get({ AttributesToGet: ['a', 'b', 'a'] })],
     refused: ['ValidationException', `${invalid}Duplicate value in attribute name: a`],
   },
@@ -238,7 +241,7 @@ const reads: readonly Case[] = [
     ],
   },
   {
-    ...{ says: 'BatchGetItem: AttributesToGet', page: `${page}.AttributesToGet` },
+    ...{ says: 'BatchGetItem supports AttributesToGet', page: `${page}.AttributesToGet` },
     steps: [
       put({ a: one, b: one }),
       [

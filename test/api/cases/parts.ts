@@ -1,4 +1,4 @@
-/** What several groups of cases are made of. */
+/** Values and request builders that several groups of cases share. */
 import { key } from './case.ts';
 import type { Step } from './case.ts';
 
@@ -23,7 +23,10 @@ export const inNumbers = (n: string, more: object = {}): Step => [
   { TableName: 'numbers', Item: { ...key, n: { N: n }, ...more } },
 ];
 
-/** With expressions. */
+/**
+ * Queries the `numbers` table with a key condition expression instead of the legacy
+ * `KeyConditions`.
+ */
 export const queryNumbers = (more: object = {}): Step => [
   'Query',
   {

@@ -1,4 +1,4 @@
-/** Paths and parentheses of expressions: what they lead to, and which are refused. */
+/** Cases for document paths and parentheses in expressions. */
 import { get, key, put } from './case.ts';
 import type { Case } from './case.ts';
 import { N, one, S } from './parts.ts';
@@ -11,7 +11,7 @@ const item = {
 const page = 'Expressions.Attributes';
 
 const shown = (path: string, left: object, names?: object): Case => ({
-  says: `${path} gives ${JSON.stringify(left)}`,
+  says: `${path} returns ${JSON.stringify(left)}`,
   page,
   steps: [
     put(item),
@@ -36,22 +36,22 @@ const refused = (says: string, path: string, message: string, more: object = {})
 });
 const faults: readonly Case[] = [
   refused(
-    'A place is in a map or in a list',
+    'Paths cannot treat one attribute as both a map and a list',
     'm.a, m[0]',
     'Invalid ProjectionExpression: Two document paths conflict with each other; must remove or rewrite one of these paths; path one: [m, a], path two: [m, [0]]',
   ),
   refused(
-    'Up to 32 levels',
+    'A path is limited to 32 levels',
     `a${'.b'.repeat(32)}`,
     'Invalid ProjectionExpression: The document path has too many nesting elements; nesting levels: 33',
   ),
   refused(
-    'No list has such a place',
+    'A list index must be below 2^31',
     'a[2147483648]',
     'Invalid ProjectionExpression: List index is not within the allowable range; index: [2147483648]',
   ),
   refused(
-    'An attribute has a name',
+    'An attribute name cannot be empty',
     '#a',
     'ExpressionAttributeNames contains invalid value: Empty attribute name for key #a',
     { ExpressionAttributeNames: { '#a': '' } },

@@ -1,4 +1,7 @@
-/** Resource policies: what is kept, what is refused, and what a `Deny` for everybody keeps from being done. */
+/**
+ * Cases for resource policies: storing them, validating them, and enforcing a `Deny` that applies
+ * to every principal.
+ */
 import { expect } from 'vitest';
 import { key } from './case.ts';
 import type { Case, Step } from './case.ts';
@@ -61,16 +64,16 @@ const kept: readonly Case[] = [
     ],
     { Policy: policy(allow) },
   ),
-  gives('a deletion tells the revision that it ends', [put(policy(allow)), remove()], revision),
+  gives('DeleteResourcePolicy returns the revision that it deleted', [put(policy(allow)), remove()], revision),
   {
     says: 'DeleteResourcePolicy is an idempotent operation',
     page,
     steps: [remove(), remove()],
     answer: {},
   },
-  refuses('a nonexistent resource-based policy', [remove(), get], 'PolicyNotFound'),
+  refuses('GetResourcePolicy fails for a nonexistent policy', [remove(), get], 'PolicyNotFound'),
   refuses(
-    'unless you specify an ExpectedRevisionId',
+    'deleting a nonexistent policy fails if you specify an ExpectedRevisionId',
     [remove(), remove({ ExpectedRevisionId: '1' })],
     'PolicyNotFound',
   ),
@@ -81,7 +84,7 @@ const kept: readonly Case[] = [
   ),
   ...['NO_POLICY', '1'].map((ExpectedRevisionId) =>
     refuses(
-      `an ExpectedRevisionId that does not match: ${ExpectedRevisionId}`,
+      `rejects an ExpectedRevisionId that does not match: ${ExpectedRevisionId}`,
       [put(policy(allow)), put(policy(allow), { ExpectedRevisionId })],
       'PolicyNotFound',
     ),
@@ -89,28 +92,28 @@ const kept: readonly Case[] = [
   gives('The maximum size is 20 KB', [put(policy(allow).padEnd(20_480))], revision),
   refuses('DynamoDB counts whitespaces', [put(policy(allow).padEnd(20_481))], 'Validation'),
   refuses(
-    'a table that is not there',
+    'rejects a nonexistent table',
     [put(policy(allow), { ResourceArn: arnOf('none') })],
     'ResourceNotFound',
   ),
   refuses(
-    'a stream that is not there',
+    'rejects a nonexistent stream',
     [put(policy(allow), { ResourceArn: `${ResourceArn}/stream/2024` })],
     'ResourceNotFound',
   ),
   refuses(
-    'an index has no policy of its own',
+    'an index cannot have its own policy',
     [put(policy(allow), { ResourceArn: `${ResourceArn}/index/one` })],
     'Validation',
   ),
   refuses(
-    'no table is made with a wrong policy',
+    'CreateTable rejects an invalid policy',
     [['CreateTable', table('policy2', { ResourcePolicy: '{' })]],
     'Validation',
   ),
-  refuses('Block Public Access', [put(policy({ ...allow, Principal: '*' }))], 'AccessDenied'),
+  refuses('Block Public Access rejects a policy that allows every principal', [put(policy({ ...allow, Principal: '*' }))], 'AccessDenied'),
   refuses(
-    'nobody locks himself out unawares',
+    'a policy that locks out the caller requires confirmation',
     [put(policy({ ...deny, Action: 'dynamodb:*' }))],
     'AccessDenied',
   ),
@@ -122,12 +125,12 @@ const kept: readonly Case[] = [
 ];
 
 const documents: readonly Case[] = [
-  ...['', 'policy', '{"Statement": ['].map((text) => malformed(`no JSON: ${text}`, text)),
-  ...['[]', 'null', '{}', '{"Statement": []}'].map((text) => malformed(`no policy: ${text}`, text)),
-  malformed('lists in one another without end', `${'['.repeat(10_000)}${']'.repeat(10_000)}`),
+  ...['', 'policy', '{"Statement": ['].map((text) => malformed(`rejects invalid JSON: ${text}`, text)),
+  ...['[]', 'null', '{}', '{"Statement": []}'].map((text) => malformed(`rejects JSON that is not a policy: ${text}`, text)),
+  malformed('rejects very deeply nested lists', `${'['.repeat(10_000)}${']'.repeat(10_000)}`),
   ...Object.keys(allow).map((field) =>
     malformed(
-      `a statement has its ${field}`,
+      `a statement requires the field ${field}`,
       policy({ ...allow, [field]: undefined }),
       `Missing required field ${field}`,
     ),
@@ -140,12 +143,12 @@ const documents: readonly Case[] = [
     { Resource: 'music' },
     { Condition: { Bool: true } },
   ].map((wrong) =>
-    malformed(`no statement: ${JSON.stringify(wrong)}`, policy({ ...allow, ...wrong })),
+    malformed(`rejects an invalid statement: ${JSON.stringify(wrong)}`, policy({ ...allow, ...wrong })),
   ),
   ...['s3:GetObject', 'dynamodb:Nothing', 'dynamodb:GetRecords', 'dynamodb:ListStreams'].map(
     (Action) =>
       malformed(
-        `no action of a table: ${Action}`,
+        `rejects an action that does not apply to tables: ${Action}`,
         policy({ ...allow, Action }),
         `The following action names are invalid: "${Action}"`,
       ),
@@ -155,7 +158,7 @@ const documents: readonly Case[] = [
 const item = { TableName, Key: key };
 const denied = (action: string, step: Step): Case =>
   refuses(
-    `a Deny of ${action} holds for ${step[0]}`,
+    `a Deny of ${action} applies to ${step[0]}`,
     [put(policy({ ...deny, Action: `dynamodb:${action}`, Resource: ResourceArn })), step],
     'AccessDenied',
   );
@@ -177,7 +180,7 @@ const enforced: readonly Case[] = [
     { TableArn: ResourceArn, S3Bucket: 'bucket' },
   ]),
   {
-    says: 'a policy that is deleted denies nothing',
+    says: 'a deleted policy is no longer enforced',
     page,
     steps: [put(policy(deny)), remove(), ['GetItem', item]],
     answer: {},

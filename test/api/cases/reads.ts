@@ -2,7 +2,7 @@ import { get, key, put } from './case.ts';
 import type { Case, Step } from './case.ts';
 
 const arn = 'arn:aws:dynamodb:local:000000000000:table/plain';
-/** Written in another order than they are read in. */
+/** The items are deliberately written out of sort order. */
 const numbers = ['10', '-1', '9', '0.5', '-20'].map((N): Step => {
   return [
     'PutItem',
@@ -22,7 +22,7 @@ const found = (...all: string[]): object => {
   return { Items: all.map((N) => ({ n: { N } })), Count: all.length, ScannedCount: all.length };
 };
 const page = 'API_Query';
-/** Their UTF-8 stands in this order, their UTF-16 does not. */
+/** These characters are in ascending order in UTF-8, but not in UTF-16. */
 const signs = ['\uff21', '\u{1f600}', '\u{1f601}'];
 
 export const reads: readonly Case[] = [

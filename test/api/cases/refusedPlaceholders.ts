@@ -1,4 +1,4 @@
-/** Projections and placeholders that are refused, and AWS's words for it. */
+/** Cases for invalid projections and placeholders, with AWS's error messages. */
 import { get, key, put } from './case.ts';
 import type { Case, Step } from './case.ts';
 
@@ -46,7 +46,7 @@ const limits: readonly Case[] = [
 ];
 
 const others: readonly Case[] = [
-  projected('Separated by commas', 'a b', 'Syntax error; token: "b", near: "a b"'),
+  projected('Projected paths must be separated by commas', 'a b', 'Syntax error; token: "b", near: "a b"'),
   ...(
     [
       ['_type', '_', '_type'],
@@ -63,80 +63,80 @@ const others: readonly Case[] = [
       `Syntax error; token: "${token}", near: "${near}"`,
     ),
   ),
-  projected('A place is a number', 'a[b]', 'Syntax error; token: "b", near: "[b]"'),
+  projected('A list index must be a number', 'a[b]', 'Syntax error; token: "b", near: "[b]"'),
   projected(
-    'No path twice',
+    'A projection cannot repeat a path',
     'a, b, a',
     'Two document paths overlap with each other; must remove or rewrite one of these paths; path one: [a], path two: [a]',
   ),
-  projected('No functions', 'size(a)', 'Syntax error; token: "('),
+  projected('A projection cannot call functions', 'size(a)', 'Syntax error; token: "('),
   projected(
-    'No reserved words',
+    'A projection cannot use reserved words',
     'a, Name',
     'Attribute name is a reserved keyword; reserved keyword: Name',
   ),
   refused(
-    'Names go with an expression',
+    'ExpressionAttributeNames requires an expression',
     placeholders,
     get(names({ '#a': 'a' })),
     'ExpressionAttributeNames can only be specified when using expressions',
   ),
   refused(
-    'Values go with an expression',
+    'ExpressionAttributeValues requires an expression in PutItem',
     placeholders,
     put({}, values(a)),
     'ExpressionAttributeValues can only be specified when using expressions: ConditionExpression is null',
   ),
   refused(
-    'Values of an update',
+    'ExpressionAttributeValues requires an expression in UpdateItem',
     placeholders,
     ['UpdateItem', { TableName: 'plain', Key: key, ...values(a) }],
     'ExpressionAttributeValues can only be specified when using expressions: UpdateExpression and ConditionExpression are null',
   ),
   refused(
-    'A name begins with #',
+    'A name placeholder must begin with #',
     placeholders,
     get({ ProjectionExpression: 'a', ...names({ a: 'a' }) }),
     'ExpressionAttributeNames contains invalid key: Syntax error; key: "a"',
   ),
   refused(
-    'A value begins with :',
+    'A value placeholder must begin with :',
     placeholders,
     put({}, { ...is, ...values({ a: { N: '1' } }) }),
     'ExpressionAttributeValues contains invalid key: Syntax error; key: "a"',
   ),
   refused(
-    'Names are used',
+    'An unused name placeholder is rejected',
     placeholders,
     get({ ProjectionExpression: 'a', ...names({ '#a': 'a' }) }),
     'Value provided in ExpressionAttributeNames unused in expressions: keys: {#a}',
   ),
   refused(
-    'Values are used',
+    'An unused value placeholder is rejected',
     placeholders,
     put({}, { ...is, ...values({ ...a, ':b': { N: '1' } }) }),
     'Value provided in ExpressionAttributeValues unused in expressions: keys: {:b}',
   ),
   refused(
-    'Names are not empty',
+    'ExpressionAttributeNames cannot be empty',
     placeholders,
     get({ ProjectionExpression: 'a', ...names({}) }),
     'ExpressionAttributeNames must not be empty',
   ),
   refused(
-    'Values are not empty',
+    'ExpressionAttributeValues cannot be empty',
     placeholders,
     put({}, { ...is, ...values({}) }),
     'ExpressionAttributeValues must not be empty',
   ),
   refused(
-    'Values are values',
+    'A placeholder must have a valid attribute value',
     placeholders,
     put({}, { ...is, ...values({ ':a': { N: 'x' } }) }),
     '1 validation error detected: The parameter cannot be converted to a numeric value: x',
   ),
   refused(
-    'Values have no empty sets',
+    'A placeholder value cannot be an empty set',
     placeholders,
     ['Scan', { TableName: 'plain', FilterExpression: 'a = :a', ...values({ ':a': { SS: [] } }) }],
     'ExpressionAttributeValues contains invalid value: One or more parameter values were invalid: An string set  may not be empty for key :a',

@@ -1,4 +1,4 @@
-/** Requests that are refused, and what comes first. */
+/** Cases for invalid requests, and for the order in which their errors are detected. */
 import { key, put } from './case.ts';
 import type { Case, Step } from './case.ts';
 import { one, queryNumbers as query } from './parts.ts';
@@ -29,44 +29,44 @@ const gone = { TableName: 'no-such-table' };
 const errors: readonly Case[] = [
   ...tables.flatMap(([operation, more]) => [
     refused(
-      `${operation}: a table that is not there`,
+      `${operation} rejects a nonexistent table`,
       [operation, { ...more, ...gone }],
       'Requested resource not found',
       'ResourceNotFoundException',
     ),
     refused(
-      `${operation}: no table`,
+      `${operation} requires a table name`,
       [operation, more],
       `${constraint}null at 'tableName' ${failed}not be null`,
     ),
     refused(
-      `${operation}: no name of a table`,
+      `${operation} rejects an invalid table name`,
       [operation, { ...more, TableName: 'a/b' }],
       `${constraint}'a/b' at 'tableName' ${failed}satisfy regular expression pattern: [a-zA-Z0-9_.-]+`,
     ),
     refused(
-      `${operation}: ReturnConsumedCapacity`,
+      `${operation} rejects an invalid ReturnConsumedCapacity`,
       [operation, { ...more, ...gone, ReturnConsumedCapacity: 'ALL' }],
       `${constraint}'ALL' at 'returnConsumedCapacity' ${failed}satisfy enum value set: [INDEXES, TOTAL, NONE]`,
     ),
   ]),
   refused(
-    'Expressions come before the table',
+    'Expressions are validated before the table is looked up',
     ['GetItem', { ...gone, Key: key, ProjectionExpression: 'a,,b' }],
     'Invalid ProjectionExpression: Syntax error; token: ","',
   ),
   refused(
-    'ReturnItemCollectionMetrics',
+    'An invalid ReturnItemCollectionMetrics is rejected',
     put({}, { ReturnItemCollectionMetrics: 'ALL' }),
     `${constraint}'ALL' at 'returnItemCollectionMetrics' ${failed}satisfy enum value set: [SIZE, NONE]`,
   ),
   refused(
-    'Limit: at least 1',
+    'Limit must be at least 1',
     scan({ Limit: 0 }),
     `${constraint}'0' at 'limit' ${failed}have value greater than or equal to 1`,
   ),
   refused(
-    'Select',
+    'An invalid Select is rejected',
     scan({ Select: 'ALL' }),
     `${constraint}'ALL' at 'select' ${failed}satisfy enum value set: [SPECIFIC_ATTRIBUTES, COUNT, ALL_ATTRIBUTES, ALL_PROJECTED_ATTRIBUTES]`,
   ),
@@ -86,7 +86,7 @@ const errors: readonly Case[] = [
     'The Segment parameter is required but was not present in the request when parameter TotalSegments is present',
   ),
   refused(
-    'Segment is less than TotalSegments',
+    'Segment must be less than TotalSegments',
     scan({ Segment: 2, TotalSegments: 2 }),
     'The Segment parameter is zero-based and must be less than parameter TotalSegments: Segment: 2 is not less than TotalSegments: 2',
   ),
@@ -96,17 +96,17 @@ const errors: readonly Case[] = [
     `${constraint}'1000001' at 'totalSegments' ${failed}have value less than or equal to 1000000`,
   ),
   refused(
-    'A starting key is a key: Scan',
+    'A starting key must match the key schema: Scan',
     scan({ ExclusiveStartKey: { a: one } }),
     'The provided starting key is invalid: The provided key element does not match the schema',
   ),
   refused(
-    'A starting key is a key: Query',
+    'A starting key must match the key schema: Query',
     query({ ExclusiveStartKey: key }),
     'The provided starting key is invalid',
   ),
   refused(
-    'A starting key is of the partition',
+    'A starting key must be in the queried partition',
     query({ ExclusiveStartKey: { k: { S: 'x' }, n: one } }),
     'The provided starting key is outside query boundaries based on provided conditions',
   ),
@@ -116,33 +116,33 @@ const errors: readonly Case[] = [
     'Filter Expression can only contain non-primary key attributes: Primary key attribute: n',
   ),
   refused(
-    'A query has a condition',
+    'A query requires a key condition',
     ['Query', { TableName: 'plain' }],
     'Either the KeyConditions or KeyConditionExpression parameter must be specified in the request.',
   ),
   refused(
-    'BatchGetItem: at most 100 items',
+    'BatchGetItem allows at most 100 items',
     ['BatchGetItem', { RequestItems: { numbers: { Keys: many(101) } } }],
     `${constraint}at 'RequestItems.numbers.member.Keys'`,
   ),
   refused(
-    'BatchGetItem: at most 100 items in all',
+    'BatchGetItem allows at most 100 items across all tables',
     ['BatchGetItem', { RequestItems: { numbers: { Keys: many(100) }, plain: { Keys: [key] } } }],
     'Too many items requested for the BatchGetItem call',
   ),
   refused(
-    'BatchGetItem: each key once',
+    'BatchGetItem rejects duplicate keys',
     ['BatchGetItem', { RequestItems: { 'no-such-table': { Keys: [key, key] } } }],
     'Provided list of item keys contains duplicates',
   ),
   refused(
-    'BatchGetItem: a table that is not there',
+    'BatchGetItem rejects a nonexistent table',
     ['BatchGetItem', { RequestItems: { 'no-such-table': { Keys: [key] } } }],
     'Requested resource not found',
     'ResourceNotFoundException',
   ),
   refused(
-    'BatchWriteItem: at most 25 requests',
+    'BatchWriteItem allows at most 25 requests',
     [
       'BatchWriteItem',
       { RequestItems: { numbers: many(26).map((Item) => ({ PutRequest: { Item } })) } },
@@ -150,7 +150,7 @@ const errors: readonly Case[] = [
     `${constraint}at 'RequestItems'`,
   ),
   refused(
-    'BatchWriteItem: at most 25 requests in all',
+    'BatchWriteItem allows at most 25 requests across all tables',
     [
       'BatchWriteItem',
       {
@@ -163,18 +163,18 @@ const errors: readonly Case[] = [
     'Too many items requested for the BatchWriteItem call',
   ),
   refused(
-    'BatchWriteItem: a table that is not there',
+    'BatchWriteItem rejects a nonexistent table',
     ['BatchWriteItem', { RequestItems: { 'no-such-table': [{ PutRequest: { Item: key } }] } }],
     'Requested resource not found',
     'ResourceNotFoundException',
   ),
   refused(
-    'ListTables: at most 100 names',
+    'ListTables allows at most 100 names',
     ['ListTables', { Limit: 101 }],
     `${constraint}'101' at 'limit' ${failed}have value less than or equal to 100`,
   ),
   refused(
-    'DescribeTable: a table that is not there',
+    'DescribeTable rejects a nonexistent table',
     ['DescribeTable', gone],
     'Requested resource not found: Table: no-such-table not found',
     'ResourceNotFoundException',

@@ -1,4 +1,6 @@
-/** PartiQL: operators of a WHERE, and what it says of partition keys. */
+/**
+ * Cases for the WHERE clause of a PartiQL SELECT: operators, partition keys and sort key ranges.
+ */
 import { expect } from 'vitest';
 import { key } from './case.ts';
 import type { Case, Step } from './case.ts';
@@ -28,8 +30,8 @@ const operators = (
     ['NOT: Reverses the value of a given Boolean expression', 'n NOT BETWEEN 2 AND 3', [1]],
     ['IS: TRUE if the operand is a given, PartiQL data type', 'a IS STRING', [2]],
     ['IS: TRUE if the operand is a given, PartiQL data type', 'a IS NOT numeric', [2, 3]],
-    ['A name in brackets is a step of a path', "a['b c'] = 1", [3]],
-    ['Comments are passed over', '/* first */ n = 1 -- AND n = 2', [1]],
+    ['A name in brackets is a path element', "a['b c'] = 1", [3]],
+    ['Comments are ignored', '/* first */ n = 1 -- AND n = 2', [1]],
   ] as const
 ).map(([says, where, numbers]): Case => ({
   says: `${says}: ${where}`,
@@ -38,7 +40,7 @@ const operators = (
   answer: found(...numbers),
 }));
 
-/** They come before the case's own key. */
+/** Returns a list of partition keys that have no items. They sort before the case's own key. */
 const others = (count: number): string =>
   Array.from({ length: count }, (_, i) => `'absent ${i}'`).join(', ');
 const among = (count: number): string => `SELECT n FROM numbers WHERE k IN [${others(count)}, ?]`;
@@ -55,13 +57,13 @@ const partitions: readonly Case[] = [
     answer: found(3, 1),
   },
   {
-    says: 'ORDER BY: items of several partition keys are not ordered by their sort key alone',
+    says: 'ORDER BY on several partition keys cannot use only the sort key',
     page: 'ql-reference.select',
     steps: [run(`${among(1)} ORDER BY n`)],
     refused: ['ValidationException', 'Must have hash key in ORDER BY clause when more than one'],
   },
   {
-    says: 'ORDER BY: nor by their sort key first',
+    says: 'ORDER BY on several partition keys cannot start with the sort key',
     page: 'ql-reference.select',
     steps: [run(`${among(1)} ORDER BY n, k`)],
     refused: ['ValidationException', 'Must have hash key in ORDER BY clause when more than one'],
@@ -91,14 +93,17 @@ const partitions: readonly Case[] = [
     part: { NextToken: expect.any(String) },
   },
   {
-    says: 'IN: at max 50 hash attribute values, and not one more',
+    says: 'IN: 51 hash attribute values are rejected',
     page: 'ql-operators',
     steps: [run(among(50))],
     refused: ['ValidationException'],
   },
 ];
 
-/** A page that has room for one more than is found ends with no token only where nothing else is read. */
+/**
+ * The limit is one more than the number of matches, so the response has no NextToken only if the
+ * statement evaluated no items outside the range.
+ */
 const ranges = (
   [
     ['n >= 1 AND n <= 2', [1, 2]],
@@ -110,7 +115,7 @@ const ranges = (
     ["n > 3 AND n < 'x'", []],
   ] as const
 ).map(([where, numbers]): Case => ({
-  says: `Limit: The maximum number of items to evaluate, which are those of all conditions on the sort key: ${where}`,
+  says: `Limit counts only the items that satisfy every condition on the sort key: ${where}`,
   page: 'API_ExecuteStatement',
   steps: [
     ...three,
@@ -121,7 +126,7 @@ const ranges = (
 
 const lists: readonly Case[] = [
   {
-    says: 'condition: The selection criteria, of which one may compare a sort key with what is longer than any',
+    says: 'A condition may compare a sort key with a value that exceeds the key size limit',
     page: 'ql-reference.select',
     steps: [
       ['PutItem', { TableName: 'texts', Item: { ...key, s: S('b') } }],
@@ -132,13 +137,13 @@ const lists: readonly Case[] = [
     answer: { Items: [{ s: S('b') }] },
   },
   {
-    says: 'expression: A projection formed from attribute names or document paths, of which no two end alike',
+    says: 'Two projected paths cannot end in the same name',
     page: 'ql-reference.select',
     steps: [run('SELECT a.x, b.x FROM numbers WHERE k = ?')],
     refused: ['ValidationException', 'Duplicate identifiers in select clause: x'],
   },
   {
-    says: 'expression: A projection may name an attribute twice',
+    says: 'A projection may name an attribute twice',
     page: 'ql-reference.select',
     steps: [...three, run('SELECT n, n FROM numbers WHERE k = ?')],
     answer: found(1, 2, 3),

@@ -1,4 +1,4 @@
-/** PartiQL: statements on the tables that all cases share. */
+/** Cases for PartiQL statements, which run on the shared tables. */
 import { expect } from 'vitest';
 import type { Case, Step } from './case.ts';
 
@@ -27,7 +27,7 @@ const writes: readonly Case[] = [
     answer: items(whole),
   },
   {
-    says: 'SET path = data: a sum may stand in parentheses',
+    says: 'SET path = data: a sum may be in parentheses',
     page: 'ql-reference.update',
     steps: [run(insert), run('UPDATE plain SET a = (a + 1) WHERE k = ? RETURNING MODIFIED NEW *')],
     answer: items({ a: { N: '2' } }),
@@ -188,7 +188,7 @@ const reads: readonly Case[] = [
     answer: items(order('c', 1), order('c', 2), order('b', 1), order('b', 2), order('a', 1)),
   },
   {
-    says: 'WHERE OrderID = 1 OR OrderID = 2, from where a page ended',
+    says: 'WHERE OrderID = 1 OR OrderID = 2, resumed from a NextToken',
     page: 'ql-reference.select',
     steps: [
       ...orders,
@@ -275,7 +275,7 @@ const faults: readonly Case[] = [
   ["SELECT * FROM plain WHERE k = 'a' LIMIT 1", 'Unsupported clause: LIMIT at 1:35:5'],
   [`SELECT * FROM plain WHERE a = ${'['.repeat(4_000)}`, "Statement wasn't well formed"],
 ].map(([statement = '', message = '']) => ({
-  says: `A statement that is none is refused: ${statement.slice(0, 50)}`,
+  says: `An invalid statement is rejected: ${statement.slice(0, 50)}`,
   page: 'API_ExecuteStatement',
   steps: [run(statement, [])],
   refused: ['ValidationException', message],
@@ -355,7 +355,7 @@ const batches: readonly Case[] = [
     refused: ['ValidationException'],
   },
   {
-    says: 'A batch writes an item once, as BatchWriteItem does.',
+    says: 'A batch cannot write the same item twice, as in BatchWriteItem.',
     page: 'API_BatchWriteItem',
     steps: [batch(one(insert), one('DELETE FROM plain WHERE k=?'))],
     refused: ['ValidationException', 'Provided list of item keys contains duplicates'],

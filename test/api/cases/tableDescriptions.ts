@@ -1,4 +1,7 @@
-/** Tables as they are described while they are made, when they are there, and when they go. */
+/**
+ * Cases for table descriptions in each status, invalid table definitions, and item collection
+ * metrics.
+ */
 import { key } from './case.ts';
 import type { Case, Step } from './case.ts';
 import { invalid } from './parts.ts';
@@ -141,7 +144,7 @@ const errors: readonly Case[] = [
     page: 'github.com/awsdocs/amazon-dynamodb-developer-guide/issues/246',
   },
   refused(
-    'An array of attributes that describe the key schema for the table and indexes: of an index too',
+    'An array of attributes that describe the key schema for the table and indexes: index keys must be defined too',
     { GlobalSecondaryIndexes: [index('by-g', schema('k', 'g'))] },
     `${invalid}Some index key attributes are not defined in AttributeDefinitions. Keys: [k, g], AttributeDefinitions: [k]`,
   ),
@@ -151,7 +154,7 @@ const errors: readonly Case[] = [
     `${invalid}GlobalSecondaryIndex count exceeds the per-table limit of 20`,
   ),
   refused(
-    'A local secondary index has the partition key of its table, and another sort key',
+    'A local secondary index requires a table with a sort key',
     { AttributeDefinitions: defined('k', 's'), ...local(schema('k', 's')) },
     `${invalid}Table KeySchema does not have a range key, which is required when specifying a LocalSecondaryIndex`,
   ),
@@ -200,7 +203,7 @@ const collections: readonly Case[] = [
     answer: { UnprocessedItems: {}, ItemCollectionMetrics: { [collected]: [collection] } },
   },
   {
-    says: 'One or more items in the BatchWriteItem request are not valid: the whole of it is rejected',
+    says: 'One or more items in the BatchWriteItem request are not valid: the whole batch is rejected',
     page: 'API_BatchWriteItem',
     steps: [
       [

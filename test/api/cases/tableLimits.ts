@@ -1,4 +1,4 @@
-/** How far, and how often, the settings of a table may change; and its encryption. */
+/** Cases for the limits on changing a table's settings, and for server-side encryption. */
 import { expect } from 'vitest';
 import type { Case, Step } from './case.ts';
 import { invalid } from './parts.ts';
@@ -67,7 +67,7 @@ const throughput: readonly Case[] = [
     'LimitExceeded',
   ),
   tells(
-    'what a request does not name of the greatest and the warm throughput stays',
+    'an update keeps the on-demand limits and warm throughput that it does not specify',
     [
       make('limits3', {
         ...onDemand,
@@ -86,12 +86,12 @@ const throughput: readonly Case[] = [
     },
   ),
   tells(
-    'a table that is switched to on demand stays ready for what it was provisioned with',
+    'a table that switches to on-demand keeps its provisioned units as warm throughput',
     [make('limits3a', units(20_000)), update('limits3a', onDemand), describe('limits3a')],
     warm({ ReadUnitsPerSecond: 20_000, WriteUnitsPerSecond: 20_000 }),
   ),
   tells(
-    'warm throughput stays where the units of a table and of an index are lowered',
+    'decreasing the units of a table and an index leaves their warm throughput unchanged',
     [
       make('limits3b', { ...units(9), GlobalSecondaryIndexes: [{ ...index, ...units(7) }] }),
       update('limits3b', withIndexUnits(2)),
@@ -100,7 +100,7 @@ const throughput: readonly Case[] = [
     { ...readyFor(9, 9), GlobalSecondaryIndexes: [readyFor(7, 7)] },
   ),
   tells(
-    'a table and an index that are switched to provisioned stay as warm as they were',
+    'switching a table and an index to provisioned does not reduce their warm throughput',
     [
       make('limits3c', { ...onDemand, GlobalSecondaryIndexes: [index] }),
       update('limits3c', { BillingMode: 'PROVISIONED', ...withIndexUnits(5_000) }),
@@ -128,24 +128,24 @@ const throughput: readonly Case[] = [
   refuses('you must specify MaxReadRequestUnits, MaxWriteRequestUnits, or both', [
     update('plain', most({})),
   ]),
-  refuses('MaxReadRequestUnits is 1 at least, or -1', [
+  refuses('MaxReadRequestUnits must be at least 1, or -1', [
     update('plain', most({ MaxReadRequestUnits: 0 })),
   ]),
-  refuses('OnDemandThroughput is for tables on demand', [
+  refuses('OnDemandThroughput requires an on-demand table', [
     make('limits4', { ...units(1), ...most({ MaxReadRequestUnits: 1 }) }),
   ]),
-  refuses('units have an end', [make('limits4', units(2e12))], 'Given value 2000000000000'),
+  refuses('provisioned units have an upper limit', [make('limits4', units(2e12))], 'Given value 2000000000000'),
   tells(
     'You can also provide the ARN of the table to create.',
     [make('arn:aws:dynamodb:local:000000000000:table/limits5', onDemand), describe('limits5')],
     { TableName: 'limits5' },
   ),
-  refuses('but no other ARN', [make('arn:aws:s3:::limits6', onDemand)], ''),
+  refuses('CreateTable rejects the ARN of another service', [make('arn:aws:s3:::limits6', onDemand)], ''),
 ];
 
 const definitions: readonly Case[] = [
   refuses(
-    'an attribute is defined once',
+    'an attribute cannot be defined twice',
     [
       make('limits7', {
         ...onDemand,
@@ -157,7 +157,7 @@ const definitions: readonly Case[] = [
     ],
     'Cannot have two attributes with the same name',
   ),
-  refuses('an update of an index changes something', [
+  refuses('an index update must specify a change', [
     update('limits1', { GlobalSecondaryIndexUpdates: [{ Update: { IndexName: 'again' } }] }),
   ]),
   ...[
@@ -171,7 +171,7 @@ const definitions: readonly Case[] = [
     ),
   ),
   {
-    says: 'Each read statement in a BatchExecuteStatement must specify an equality condition on all key attributes, of a table',
+    says: 'Each read statement in a BatchExecuteStatement must specify an equality condition on all key attributes, and cannot read an index',
     page: 'API_BatchExecuteStatement',
     steps: [
       [
@@ -226,7 +226,7 @@ const encryption: readonly Case[] = [
     { Enabled: true, KMSMasterKeyId: keyArn },
     { Enabled: false, SSEType: 'KMS' },
   ].map((wrong) =>
-    refuses(`no SSESpecification: ${JSON.stringify(wrong)}`, [make('sse4', sse(wrong))]),
+    refuses(`rejects an invalid SSESpecification: ${JSON.stringify(wrong)}`, [make('sse4', sse(wrong))]),
   ),
 ];
 

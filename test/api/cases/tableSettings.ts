@@ -1,4 +1,4 @@
-/** Settings of tables: what they are paid by, what protects them, their tags. */
+/** Cases for table settings: billing mode, table class, deletion protection and tags. */
 import { expect } from 'vitest';
 import type { Case, Step } from './case.ts';
 
@@ -153,7 +153,7 @@ const others: readonly Case[] = [
     refused: ['ValidationException', 'The table does not have a stream to disable'],
   },
   {
-    says: 'A stream that is disabled has no view',
+    says: 'A request that disables a stream cannot specify a view type',
     page: 'github.com/hashicorp/terraform-provider-aws/issues/1134',
     steps: [
       update('plain', {

@@ -1,4 +1,4 @@
-/** The tables that all cases share, and cases of tables themselves. */
+/** The tables that all cases share, and cases for creating, deleting and listing tables. */
 import type { Case } from './case.ts';
 
 const table = (name: string, keys: Readonly<Record<string, string>>): object => ({
@@ -17,7 +17,7 @@ export const shared = [
   table('numbers', { k: 'S', n: 'N' }),
   table('texts', { k: 'S', s: 'S' }),
   table('bytes', { k: 'S', b: 'B' }),
-  /** Only for items that would fill the pages of others. */
+  /** Large items get their own table, so that they do not fill the result pages of other cases. */
   table('with-large', { k: 'S', n: 'N' }),
 ];
 
@@ -53,7 +53,7 @@ export const tables: readonly Case[] = [
     refused: ['ResourceNotFoundException', 'Requested resource not found: Table: constructor'],
   },
   {
-    says: 'Table names can contain a-z, A-Z, 0-9, _ (underscore): also those that JavaScript has a use for',
+    says: 'Table names can contain a-z, A-Z, 0-9, _ (underscore): including names that are special in JavaScript',
     page: 'HowItWorks.NamingRulesDataTypes',
     steps: [
       ['CreateTable', table(proto, { [proto]: 'S' })],

@@ -1,4 +1,6 @@
-/** How time to live is switched on and off. What becomes of the items: see test/api/expiry.test.ts. */
+/**
+ * Cases for enabling and disabling time to live. test/api/expiry.test.ts tests the expiry of items.
+ */
 import type { Case, Step } from './case.ts';
 
 const make = (TableName: string): Step => [
@@ -35,19 +37,19 @@ export const timeToLive: readonly Case[] = [
     refused: ['ValidationException', 'Time to live has been modified multiple times'],
   },
   {
-    says: 'A table whose time to live is on refuses to switch it on.',
+    says: 'Enabling time to live fails if it is already enabled.',
     page: 'API_UpdateTimeToLive',
     steps: [make('timed4'), update('timed4', true), update('timed4', true)],
     refused: ['ValidationException', 'TimeToLive is already enabled'],
   },
   {
-    says: 'A table whose time to live is off refuses to switch it off.',
+    says: 'Disabling time to live fails if it is already disabled.',
     page: 'API_UpdateTimeToLive',
     steps: [update('plain', false)],
     refused: ['ValidationException', 'TimeToLive is already disabled'],
   },
   {
-    says: 'Time to live is switched off by the attribute that it is on for.',
+    says: 'Disabling time to live requires the name of the current TTL attribute.',
     page: 'API_UpdateTimeToLive',
     steps: [make('timed5'), update('timed5', true), update('timed5', false, 'other')],
     refused: ['ValidationException', 'TimeToLive is active on a different AttributeName: current'],

@@ -1,4 +1,7 @@
-/** What AWS says of backups, exports, replicas and the like to whoever has none. */
+/**
+ * Cases for the backup, export, import and replica operations in an account that uses none of these
+ * features.
+ */
 import type { Case } from './case.ts';
 
 const TableName = 'plain';
@@ -22,7 +25,7 @@ const lists = Object.entries({
   ListImports: 'ImportSummaryList',
   ListStreams: 'Streams',
 }).map(([operation, list]) =>
-  answered(operation, {}, { [list]: [] }, `${operation}: there is nothing to list`),
+  answered(operation, {}, { [list]: [] }, `${operation} returns an empty list`),
 );
 
 const noBackup = 'Backup not found for the given BackupARN.';
@@ -73,7 +76,7 @@ export const unusedFeatures: readonly Case[] = [
     'DescribeKinesisStreamingDestination',
     { TableName: 'constructor' },
     'ResourceNotFoundException',
-    'a nonexistent table or index',
+    'fails for a nonexistent table',
   ),
   refused(
     'ExportTableToPointInTime',
@@ -108,6 +111,6 @@ export const unusedFeatures: readonly Case[] = [
     'UpdateContinuousBackups',
     { TableName, PointInTimeRecoverySpecification: Enabled },
     'ContinuousBackupsUnavailableException',
-    'a region in memory has no archive',
+    'an in-memory region has no archive, so recovery cannot be enabled',
   ),
 ];

@@ -4,13 +4,13 @@ import type { Case } from './case.ts';
 const page = 'Expressions.UpdateExpressions';
 const list = (...texts: string[]): object => ({ L: texts.map((S) => ({ S })) });
 
-/** So many maps in one another. */
+/** Returns maps nested `levels` deep. */
 const maps = (levels: number): object =>
   levels === 0 ? { S: 'x' } : { M: { a: maps(levels - 1) } };
 
 const enclosed = ['(a - :a)', '(if_not_exists(a, :a) - :a)', '((a) - (:a))', '(a) - (:a)'].map(
   (sum): Case => ({
-    says: `A sum may stand in parentheses: ${sum}`,
+    says: `A sum may be in parentheses: ${sum}`,
     page: 'https://github.com/floci-io/floci/issues/802',
     steps: [put({ a: { N: '5' } }), update(`SET a = ${sum}, b = a`, { ':a': { N: '1' } })],
     answer: attributes({ a: { N: '4' }, b: { N: '5' } }),
@@ -19,9 +19,9 @@ const enclosed = ['(a - :a)', '(if_not_exists(a, :a) - :a)', '((a) - (:a))', '(a
 
 const some = { ':a': { SS: ['x'] } };
 const nowhere = Object.entries({
-  'REMOVE where there is no map': [put({}), update('REMOVE a.b')],
-  'DELETE where there is no map': [put({}), update('DELETE a.b :a', some)],
-  'DELETE from a map as from a list': [put({ a: maps(1) }), update('DELETE a[0] :a', some)],
+  'REMOVE from a missing map': [put({}), update('REMOVE a.b')],
+  'DELETE from a missing map': [put({}), update('DELETE a.b :a', some)],
+  'DELETE with a list index into a map': [put({ a: maps(1) }), update('DELETE a[0] :a', some)],
 }).map(([says, steps]): Case => ({
   ...{ says: `The parent of a nested attribute must exist: ${says}`, page, steps },
   refused: [
@@ -40,7 +40,7 @@ export const updates: readonly Case[] = [
   ...enclosed,
   ...nowhere,
   {
-    says: 'A nested set that is not there has nothing to be deleted.',
+    says: 'DELETE from a missing nested set does nothing.',
     page,
     steps: [put({ a: maps(1) }), update('DELETE a.b :a', some)],
     answer: attributes({ a: maps(1) }),
@@ -154,7 +154,7 @@ export const updates: readonly Case[] = [
     answer: { Item: { k: { S: 'KEY' } } },
   },
   {
-    says: 'These data types can be nested within each other, up to 32 levels deep: by updates, too.',
+    says: 'These data types can be nested within each other, up to 32 levels deep: the limit also applies to updates.',
     page: 'HowItWorks.NamingRulesDataTypes',
     steps: [put({ a: maps(31) }), update(`SET a${'.a'.repeat(30)} = :a`, { ':a': maps(3) })],
     refused: ['ValidationException', 'Nesting Levels have exceeded supported limits'],

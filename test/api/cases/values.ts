@@ -14,7 +14,10 @@ const nested = (depth: number): object => (depth === 0 ? { S: 'x' } : { L: [nest
 const refused = (says: string, given: object, message: string): Case => {
   return { says, page, steps: [put(given)], refused: ['ValidationException', message] };
 };
-/** What the key and the name of the only attribute leave of 400 KB; the key of a case has 8 characters. */
+/**
+ * The longest string that fits in a 400 KB item beside the key and the attribute's name. A case's
+ * key has 8 characters.
+ */
 const greatest = 400 * 1024 - 'k'.length - 8 - 'a'.length;
 
 export const values: readonly Case[] = [
@@ -23,7 +26,7 @@ export const values: readonly Case[] = [
     a: { N: `-${'123456789'.repeat(4)}.12` },
   }),
   refused(
-    'Exceeding this results in an exception.',
+    'Exceeding 38 digits of precision results in an exception.',
     { a: { N: `${'123456789'.repeat(4)}123` } },
     'Attempting to store more than 38 significant digits in a Number',
   ),
@@ -38,7 +41,7 @@ export const values: readonly Case[] = [
     a: nested(31),
   }),
   refused(
-    'up to 32 levels deep',
+    'Nesting deeper than 32 levels is rejected',
     { a: nested(32) },
     'Nesting Levels have exceeded supported limits: Attributes in the item have nested levels beyond supported limit',
   ),
@@ -60,7 +63,7 @@ export const values: readonly Case[] = [
     { '': { S: 'x' } },
     'One or more parameter values were invalid: Empty attribute name',
   ),
-  kept('no greater than 64 KB long', { ['a'.repeat(65_535)]: { N: '1' } }),
+  kept('An attribute name of 65,535 bytes is accepted', { ['a'.repeat(65_535)]: { N: '1' } }),
   refused(
     'an attribute name must be no greater than 64 KB long',
     { ['a'.repeat(65_537)]: { N: '1' } },
@@ -68,7 +71,7 @@ export const values: readonly Case[] = [
   ),
   kept('The maximum item size in DynamoDB is 400 KB', { a: { S: 'x'.repeat(greatest) } }),
   refused(
-    'which includes both attribute name binary length (UTF-8 length) and attribute value lengths',
+    'The item size includes both attribute name binary length (UTF-8 length) and attribute value lengths',
     { a: { S: 'x'.repeat(greatest + 1) } },
     'Item size has exceeded the maximum allowed size',
   ),
@@ -77,7 +80,7 @@ export const values: readonly Case[] = [
       { AttributeUpdates: { [name]: { Value: { S: 'x' } } } },
       { UpdateExpression: 'SET #a = k', ExpressionAttributeNames: { '#a': name } },
     ].map((change): Case => ({
-      says: `An attribute name has one character to 64 KB: ${name.length} in ${Object.keys(change)[0]}`,
+      says: `An attribute name must be between one character and 64 KB long: ${name.length} in ${Object.keys(change)[0]}`,
       page: 'Constraints',
       steps: [['UpdateItem', { TableName: 'plain', Key: key, ...change }]],
       refused: ['ValidationException'],

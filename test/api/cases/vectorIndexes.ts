@@ -1,4 +1,4 @@
-/** How vector indexes are defined and described. */
+/** Cases for defining, describing and deleting vector indexes. */
 import { expect } from 'vitest';
 import type { Case, Step } from './case.ts';
 import { invalid, S } from './parts.ts';
@@ -62,42 +62,42 @@ export const vectorIndexes: readonly Case[] = [
       },
     },
   },
-  wrongTable('only on tables on demand', [index('one')], provisioned, onDemandOnly),
+  wrongTable('a vector index requires an on-demand table', [index('one')], provisioned, onDemandOnly),
   refuses(
-    'a table with one stays on demand',
+    'a table with a vector index cannot switch to provisioned',
     [['UpdateTable', { TableName, ...provisioned }]],
     onDemandOnly,
   ),
   wrongTable(
-    'up to 5 a table',
+    'a table has at most 5 vector indexes',
     many(6).map((name) => index(name)),
   ),
-  wrongTable('up to 4,096 dimensions', [index('one', { Dimensions: 4_097 })]),
+  wrongTable('a vector index has at most 4,096 dimensions', [index('one', { Dimensions: 4_097 })]),
   wrongTable('Dimensions: Minimum value of 1.', [index('one', { Dimensions: 0 })], {}, listed),
   wrongTable('IndexName: Must be unique within the table.', [index('one'), index('one')]),
-  wrongTable('they must all use the same number of dimensions', [
+  wrongTable('indexes on one attribute must all use the same number of dimensions', [
     index('one'),
     index('two', { Dimensions: 3 }),
   ]),
-  wrongTable('a vector is no key', [index('one', { VectorAttribute: { AttributeName: 'k' } })]),
+  wrongTable('the vector attribute cannot be a key attribute', [index('one', { VectorAttribute: { AttributeName: 'k' } })]),
   wrongTable(
-    'the search schema is defined',
+    'search schema attributes must be in AttributeDefinitions',
     [index('one', { SearchSchema })],
     {},
     `${invalid}One element in SearchSchema is not defined in attribute definitions`,
   ),
   wrongTable(
-    'at most one HASH',
+    'a search schema has at most one HASH element',
     [index('one', { SearchSchema: [element('k', 'HASH'), element('g', 'HASH')] })],
     defined('k', 'g'),
   ),
   wrongTable(
-    'up to 18 inline filters',
+    'a search schema has at most 18 inline filters',
     [index('one', { SearchSchema: many(19).map((name) => element(name)) })],
     defined('k', ...many(19)),
   ),
   wrongTable(
-    'the vector attribute counts as one that is projected',
+    'the vector attribute counts towards the limit on projected attributes',
     many(5).map((name) =>
       index(name, { Projection: { ProjectionType: 'INCLUDE', NonKeyAttributes: many(20) } }),
     ),
@@ -109,13 +109,13 @@ export const vectorIndexes: readonly Case[] = [
     'LimitExceeded',
   ),
   refuses(
-    'one that is not there is not deleted',
+    'deleting a nonexistent vector index fails',
     [change(TableName, { Delete: { IndexName: 'none' } })],
     '',
     'ResourceNotFound',
   ),
   refuses(
-    'it is not deleted as a global secondary index',
+    'GlobalSecondaryIndexUpdates cannot delete a vector index',
     [
       [
         'UpdateTable',
@@ -126,7 +126,7 @@ export const vectorIndexes: readonly Case[] = [
     'ResourceNotFound',
   ),
   finds(
-    'one that comes later has the items that were there',
+    'a vector index added later is backfilled with the existing items',
     [
       make('vectors2', []),
       ['PutItem', { TableName: 'vectors2', Item: { k: S('a'), v: vector(1, 2) } }],

@@ -1,4 +1,4 @@
-/** What the cases of vector indexes are made of. */
+/** Tables and builders that the vector index cases share. */
 import type { Case, Step } from './case.ts';
 import { N } from './parts.ts';
 
@@ -40,7 +40,7 @@ const projecting = (ProjectionType: string, more: object = {}): object => ({
   Projection: { ProjectionType, ...more },
 });
 
-/** Each case has a shop for itself. */
+/** Each case uses its own value of `shop`, so its searches see only its own items. */
 export const sharedVectors = [
   table(
     'with-vectors',

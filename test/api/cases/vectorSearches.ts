@@ -1,4 +1,4 @@
-/** What may be written beside vector indexes, and what a search finds. */
+/** Cases for vector searches, and for writes to a table with vector indexes. */
 import { key } from './case.ts';
 import type { Case, Step } from './case.ts';
 import { invalid, N, S } from './parts.ts';
@@ -58,14 +58,14 @@ const searches: readonly Case[] = [
     [...three, ids('euclidean', { TopK: 2 })],
     scores({ up: 0.75, back: 2 }),
   ),
-  finds('a search among nothing finds nothing', [search()], { SearchResults: [] }),
+  finds('a search without matching items returns no results', [search()], { SearchResults: [] }),
   finds(
-    'the vector is left out unless it is asked for',
+    'a result omits the vector unless the search projects it',
     [titled, search()],
     only(itemOf('a', { title: S('t'), price: N('1'), brand: S('x') })),
   ),
   finds(
-    'KEYS_ONLY has the keys and the search schema',
+    'KEYS_ONLY projects the keys and the search schema attributes',
     [titled, search({ IndexName: 'cosine' })],
     only(itemOf('a', { brand: S('x') })),
   ),
@@ -83,7 +83,7 @@ const searches: readonly Case[] = [
     only({ v: vector(16_777_216, 0.1) }, 16_777_216),
   ),
   finds(
-    'the table has a vector as it was written',
+    'the table stores a vector at full precision',
     [put('a', vector(1, '0.1000000001')), ['GetItem', { TableName, Key: keyOf('a') }]],
     { Item: itemOf('a', { v: vector(1, '0.1000000001') }) },
   ),
@@ -93,7 +93,7 @@ const searches: readonly Case[] = [
     scores({ a: 0, b: 1 }),
   ),
   finds(
-    'a filter comes before TopK',
+    'a filter is applied before TopK',
     [
       ...two,
       ids('euclidean', {
@@ -105,13 +105,13 @@ const searches: readonly Case[] = [
     scores({ b: 1 }),
   ),
   finds(
-    'an entry follows its vector',
+    'updating a vector updates its index entry',
     [...two, update('a', 'SET v[0] = :a', setting(N('5'))), ids('euclidean')],
     scores({ b: 1, a: 4 }),
   ),
   ...['REMOVE v', 'REMOVE shop'].map((expression) =>
     finds(
-      `an item leaves the index by ${expression}`,
+      `an item leaves the index after ${expression}`,
       [...two, update('a', expression), ids('euclidean')],
       scores({ b: 1 }),
     ),
@@ -122,7 +122,7 @@ const searches: readonly Case[] = [
     scores({ b: 1 }),
   ),
   finds(
-    'what a transaction writes is found',
+    'items written by a transaction are indexed',
     [['TransactWriteItems', { TransactItems: two.map(([, Put]) => ({ Put })) }], ids('euclidean')],
     scores({ a: 0, b: 1 }),
   ),
@@ -153,37 +153,37 @@ const refusedSearches: readonly Case[] = [
     ),
   ),
   refuses(
-    'a search names its HASH',
+    'a search must specify the HASH attribute',
     [search({ SearchConditionExpression: undefined, ExpressionAttributeValues: undefined })],
     'SearchConditionExpression must be provided when SearchSchema has a HASH key',
   ),
   refuses(
-    'a filter does not do for the HASH',
+    'an inline filter does not replace the HASH condition',
     [condition('brand = :a')],
     'SearchConditionExpression',
   ),
   ...['shop <> :a', 'shop < :a', 'shop IN (:a)', 'shop = :a AND brand >= :a'].map((text) =>
     refuses(
-      `only the equality operator: ${text}`,
+      `only the equality operator is allowed: ${text}`,
       [condition(text)],
       `${ofCondition}Invalid comparator used in SearchConditionExpression`,
     ),
   ),
   ...['shop = :a OR brand = :a', 'NOT shop = :a', 'shop.x = :a', 'shop = :a AND shop = :a'].map(
-    (text) => refuses(`no condition of a search: ${text}`, [condition(text)], ofCondition),
+    (text) => refuses(`rejects the search condition: ${text}`, [condition(text)], ofCondition),
   ),
   refuses(
-    'only attributes from the search schema',
+    'a condition can only use attributes from the search schema',
     [condition('shop = :a AND title = :a')],
     'SearchConditionExpression must not contain',
   ),
-  refuses('a value has the type of its attribute', [search(setting(N('1')))], invalid),
+  refuses('a condition value must have the type of its attribute', [search(setting(N('1')))], invalid),
   refuses(
-    'an index that is not there',
+    'rejects a nonexistent index',
     [search({ IndexName: 'none' })],
     'The table does not have the specified index: none',
   ),
-  refuses('a table that is not there', [search({ TableName: 'none' })], '', 'ResourceNotFound'),
+  refuses('rejects a nonexistent table', [search({ TableName: 'none' })], '', 'ResourceNotFound'),
   refuses(
     'Vector indexes do not support Query',
     [
@@ -214,10 +214,10 @@ const units = (more: object = {}): object => ({
 });
 
 const writes: readonly Case[] = [
-  refuses('a vector has the dimensions of its index', [put('a', vector(1))], wrongSize),
-  refuses('also after an update', [two[0]!, update('a', 'REMOVE v[0]')], wrongSize),
+  refuses('a put must match the dimensions of the index', [put('a', vector(1))], wrongSize),
+  refuses('an update must match the dimensions of the index', [two[0]!, update('a', 'REMOVE v[0]')], wrongSize),
   refuses(
-    'also in a batch',
+    'a batch write must match the dimensions of the index',
     [
       [
         'BatchWriteItem',
@@ -238,13 +238,13 @@ const writes: readonly Case[] = [
   refuses('Vector values must fit in f32.', [put('a', vector(1, '1e39'))], invalid),
   ...[{ shop: N('1') }, { brand: N('1') }, { shop: S('') }].map((wrong) =>
     refuses(
-      `attributes of the search schema are as it says, not ${JSON.stringify(wrong)}`,
+      `search schema attributes must be valid for their defined type, not ${JSON.stringify(wrong)}`,
       [put('a', vector(1, 0), wrong)],
       'One or more parameter values',
     ),
   ),
   finds(
-    'a write tells VectorWriteRequestBytes for each affected vector index',
+    'a write reports VectorWriteRequestBytes for each affected vector index',
     [put('a', vector(1, 0), {}, indexes)],
     units({
       Table: { CapacityUnits: 1 },
@@ -252,16 +252,16 @@ const writes: readonly Case[] = [
     }),
   ),
   finds(
-    'an index that has nothing of a change consumes nothing',
+    'an index that an update does not affect consumes no capacity',
     [two[0]!, update('a', 'SET price = :a', { ...setting(N('1')), ...indexes })],
     units({ Table: { CapacityUnits: 1 }, VectorIndexes: { euclidean: least } }),
   ),
   finds(
-    'TOTAL tells nothing of vectors',
+    'TOTAL does not report vector capacity',
     [put('a', vector(1, 0), {}, { ReturnConsumedCapacity: 'TOTAL' })],
     units(),
   ),
-  finds('a search consumes 1 KB at least', [search({ ReturnConsumedCapacity: 'TOTAL' })], {
+  finds('a search consumes at least 1 KB', [search({ ReturnConsumedCapacity: 'TOTAL' })], {
     SearchResults: [],
     ConsumedCapacity: { VectorSearchRequestBytes: 1_024 },
   }),

@@ -1,10 +1,15 @@
-/** JSON of other types than the protocol has: refused before anything that it says is looked at. */
+/**
+ * Cases for parameters of the wrong JSON type, which are rejected before any value is validated.
+ */
 import { key, put } from './case.ts';
 import type { Case } from './case.ts';
 
 const nested = 'Start of structure or map found where not expected';
 const listed = 'Start of list found where not expected';
-/** What is told of a number, a text, a truth, a list and a map; undefined: it is of the type. */
+/**
+ * For each parameter, the error message for a number, a string, a boolean, a list and a map, in
+ * that order. Undefined marks the correct type.
+ */
 const told = {
   TableName: [
     'NUMBER_VALUE cannot be converted to String',
@@ -50,9 +55,10 @@ const scans = Object.entries(told).flatMap(([name, messages]) =>
       ? []
       : [
           {
-            says: `${name}: ${JSON.stringify(samples[i])}`,
+            says: `${name} rejects ${JSON.stringify(samples[i])}`,
             page: 'API_Scan',
-            // Whatever else is wrong comes later.
+            // The request also has an invalid Select and no valid table, but the type error is
+            // reported first.
             steps: [['Scan', { Select: 'x', [name]: samples[i] }]],
             refused: ['SerializationException', message],
           },
@@ -74,7 +80,7 @@ const values = (
     [{ L: [{ M: { a: 'x' } }] }, 'Unexpected value type in payload'],
   ] as const
 ).map(([value, message]): Case => ({
-  says: `A value: ${JSON.stringify(value)}`,
+  says: `Rejects the attribute value ${JSON.stringify(value)}`,
   page: 'API_AttributeValue',
   steps: [put({ a: value })],
   refused: ['SerializationException', message],
@@ -84,7 +90,7 @@ export const wrongTypes: readonly Case[] = [
   ...scans,
   ...values,
   {
-    says: 'What AWS does not know is passed over',
+    says: 'Unknown parameters are ignored',
     page: 'API_GetItem',
     steps: [['GetItem', { TableName: 'plain', Key: key, Unknown: [5], constructor: 5 }]],
     answer: {},
