@@ -1,4 +1,4 @@
-/** What an endpoint does for each table, round after round. */
+/** Tests `forEachTable`, which runs a background task for every table in repeated rounds. */
 import { expect, it } from 'vitest';
 import { forEachTable } from '../../src/api/jobs/tableRounds.ts';
 import { Events } from '../simulation/events.ts';
@@ -6,7 +6,10 @@ import { ProcessLife } from '../simulation/processLife.ts';
 import { SeededRandom } from '../simulation/seededRandom.ts';
 import { stubContext } from './stubContext.ts';
 
-/** The tables whose work was begun in that time, and how much of it has failed. */
+/**
+ * Runs for `seconds` of simulated time. Returns the tables whose tasks started, in order, and the
+ * number of failed tasks.
+ */
 async function turnsOf(
   ids: readonly string[],
   seconds: number,
@@ -30,12 +33,12 @@ async function turnsOf(
   return [turns, failures.length];
 }
 
-it('gives each table its turn beside one that fails, and one that never ends', async () => {
+it('visits every table even if one task fails and another never finishes', async () => {
   const ids = ['failing', 'endless', 'a', 'b', 'c', 'd'];
   expect(await turnsOf(ids, 1.5)).toEqual([[...ids, ...ids.filter((id) => id !== 'endless')], 2]);
 });
 
-it('begins four a second of those that never end, and then comes to the others in every round', async () => {
+it('starts four stuck tasks per second, then reaches the other tables in every round', async () => {
   const endless = Array.from({ length: 9 }, (_, i) => `endless ${i}`);
   expect(await turnsOf([...endless, 'a'], 1.5)).toEqual([endless.slice(0, 8), 0]);
   expect(await turnsOf([...endless, 'a'], 3.5)).toEqual([[...endless, 'a', 'a'], 0]);

@@ -1,4 +1,4 @@
-/** The test server, through AWS's client. Nothing here waits or retries. */
+/** Tests the test server through the AWS SDK. No test here waits or retries. */
 import { randomUUID } from 'node:crypto';
 import { DynamoDB } from '@aws-sdk/client-dynamodb';
 import type { AttributeValue, GlobalSecondaryIndex } from '@aws-sdk/client-dynamodb';
@@ -145,7 +145,7 @@ describe('test mode', () => {
     expect(versionOf((await db.getItem({ TableName, Key })).Item)).toBe(40);
   });
 
-  it('keeps regions apart, unless they share a database', async () => {
+  it('keeps regions separate, unless they share a database', async () => {
     const abroad = ({ endpoint }: TestServer): DynamoDB =>
       new DynamoDB({ ...clientConfig(endpoint), region: 'eu-west-1' });
     const { db, server } = await started();
@@ -167,13 +167,13 @@ describe('test mode', () => {
     });
   });
 
-  it('reports its port, holds it until closed, and keeps no data', async () => {
+  it('reports its port, holds it until closed, and retains no data afterwards', async () => {
     const { db, server } = await started();
     const { port } = server;
     expect((await db.describeEndpoints({})).Endpoints![0]!.Address).toBe(`127.0.0.1:${port}`);
     await expect(startTestServer({ port })).rejects.toThrow('is in use');
     await server.close();
-    // This creates the same table again.
+    // Starting the server creates the same table again, which would fail if the data had survived.
     expect((await started({ port })).server.port).toBe(port);
   });
 
@@ -182,14 +182,14 @@ describe('test mode', () => {
     [{ host: '' }, '--allow-remote'],
     [{ port: 'file' as unknown as number }, 'port must be'],
     [{ stale: NaN }, 'stale must be'],
-  ])('refuses %o', async (options, message) => {
+  ])('rejects the options %o', async (options, message) => {
     await expect(startTestServer(options)).rejects.toThrow(message);
   });
 });
 
 describe('stale reads', () => {
   it.each(Object.entries(reads))(
-    '%s misses a write up to three times, and never goes back',
+    '%s misses a write up to three times, and never returns an older version afterwards',
     async (_, read) => {
       const { db } = await started({ stale: 1 });
       const lags: string[] = [];
@@ -204,7 +204,7 @@ describe('stale reads', () => {
     },
   );
 
-  it('leaves consistent reads, conditions and transactions current', async () => {
+  it('does not affect consistent reads, conditions or transactions', async () => {
     const { db } = await started({ stale: 1 });
     for (let n = 1; n <= 10; n += 1) {
       const Expected = { n: n === 1 ? { Exists: false } : { Value: { N: String(n - 1) } } };
@@ -221,7 +221,7 @@ describe('stale reads', () => {
     expect((await db.scan({ TableName })).Items!.map(versionOf)[0]).toBeGreaterThanOrEqual(2);
   });
 
-  it('depends on the seed, but not on names, keys or other tables', async () => {
+  it('staleness depends on the seed, but not on names, keys or other tables', async () => {
     const counts = async (db: DynamoDB): Promise<readonly number[]> => {
       const own = { TableName: randomUUID() };
       await db.createTable({ ...indexedTable, ...own });

@@ -1,6 +1,6 @@
 /**
- * An endpoint that holds tables to their capacity, as its clients see it: who is told to wait, in which
- * words, and what of a batch is left.
+ * Tests throttling as clients see it: which requests are throttled, with which errors, and which
+ * items of a batch remain unprocessed.
  */
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { Tolls } from '../../src/services/admission/tolls.ts';
@@ -28,9 +28,9 @@ async function create(TableName: string, units: number): Promise<void> {
 
 const itemOf = (k: string, bytes = 1) => ({ k: { S: k }, text: { S: 'x'.repeat(bytes) } });
 
-/** One item after the other, until the table has nothing left. */
+/** Writes items one at a time until the table throttles a write. */
 async function exhaust(TableName: string): Promise<{ served: number; refused: Answered }> {
-  // Each of them costs 30 units.
+  // Each write costs 30 units.
   const Item = itemOf('large', 30_000);
   for (let served = 0; ; served += 1) {
     const answered = await send('PutItem', { TableName, Item });
@@ -38,11 +38,11 @@ async function exhaust(TableName: string): Promise<{ served: number; refused: An
   }
 }
 
-it('serves a new table for 300 seconds in advance, and then tells its clients to wait, as AWS does', async () => {
+it('gives a new table 300 seconds of burst capacity, then throttles it as AWS does', async () => {
   const beganAt = performance.now();
   await create('small', 1);
   const { served, refused } = await exhaust('small');
-  // It has a unit more each second, and of the last item it owes most.
+  // The table gains one unit per second, and the last write may overdraw its capacity.
   const units = 300 + (performance.now() - beganAt) / 1_000;
   expect(served).toBeGreaterThanOrEqual(10);
   expect(served).toBeLessThanOrEqual(units / 30 + 2);
@@ -61,7 +61,7 @@ it('serves a new table for 300 seconds in advance, and then tells its clients to
   });
 });
 
-it('leaves of a batch what the table had no capacity for, and refuses one of which nothing was done', async () => {
+it('returns the throttled items of a batch as unprocessed, and fails a batch that is throttled entirely', async () => {
   await create('first', 1);
   await create('second', 1);
   await exhaust('first');
@@ -71,24 +71,24 @@ it('leaves of a batch what the table had no capacity for, and refuses one of whi
   expect(written.json).toEqual({ UnprocessedItems: { first: writesOf('a') } });
   const alone = await send('BatchWriteItem', { RequestItems: { first: writesOf('a') } });
   expect(alone.json['__type']).toMatch('ProvisionedThroughputExceededException');
-  // Reads have capacity of their own.
+  // Reads have separate capacity.
   const RequestItems = { first: { Keys: [{ k: { S: 'large' } }] } };
   expect((await send('BatchGetItem', { RequestItems })).json['UnprocessedKeys']).toEqual({});
 });
 
-it('charges a read for what it turns out to bring', async () => {
+it('charges a read for the data that it actually reads', async () => {
   await create('read', 1);
   for (let i = 0; i < 5; i += 1)
     await send('PutItem', { TableName: 'read', Item: itemOf(`${i}`, 30_000) });
   let served = 0;
-  // A scan of five items of 30 KB consumes 37 units, or half of that: 300 are there.
+  // A strongly consistent scan of five 30 KB items consumes 37 of the 300 available units.
   const scan = { TableName: 'read', ConsistentRead: true };
   while ((await send('Scan', scan)).status === 200) served += 1;
   expect(served).toBeGreaterThanOrEqual(8);
   expect(served).toBeLessThanOrEqual(10);
 });
 
-it('charges a write for the item that it changes, whether or not its answer tells of it', async () => {
+it('charges an update for the whole item, even if the response does not include it', async () => {
   await create('changed', 1);
   await send('PutItem', { TableName: 'changed', Item: itemOf('a', 30_000) });
   const change = {
@@ -98,12 +98,12 @@ it('charges a write for the item that it changes, whether or not its answer tell
   };
   let served = 0;
   while (served < 50 && (await send('UpdateItem', change)).status === 200) served += 1;
-  // Each consumes 30 units, of which 270 are left.
+  // Each update consumes 30 of the remaining 270 units.
   expect(served).toBeGreaterThanOrEqual(9);
   expect(served).toBeLessThanOrEqual(12);
 });
 
-it('throttles no table on demand that a test would fill', async () => {
+it('does not throttle an on-demand table under a typical test load', async () => {
   await send('CreateTable', { TableName: 'demand', ...keys, BillingMode: 'PAY_PER_REQUEST' });
   const writes = Array.from({ length: 200 }, (_, i) =>
     send('PutItem', { TableName: 'demand', Item: itemOf(`${i}`) }),
@@ -113,7 +113,7 @@ it('throttles no table on demand that a test would fill', async () => {
   expect(endpoint.warned).toEqual([]);
 });
 
-it('takes a greatest throughput of -1 for none', async () => {
+it('treats a maximum throughput of -1 as unlimited', async () => {
   const OnDemandThroughput = { MaxReadRequestUnits: -1, MaxWriteRequestUnits: -1 };
   const demand = { BillingMode: 'PAY_PER_REQUEST', OnDemandThroughput };
   await send('CreateTable', { TableName: 'endless', ...keys, ...demand });
@@ -121,7 +121,7 @@ it('takes a greatest throughput of -1 for none', async () => {
     expect((await send('PutItem', { TableName: 'endless', Item: itemOf('a') })).json).toEqual({});
 });
 
-it('cancels a transaction of which one table has no capacity left', async () => {
+it('cancels a transaction if one of its tables has no capacity left', async () => {
   await create('rich', 1);
   await create('poor', 1);
   await exhaust('poor');
@@ -136,7 +136,7 @@ it('cancels a transaction of which one table has no capacity left', async () => 
   expect((await send('Scan', { TableName: 'rich', ConsistentRead: true })).json['Count']).toBe(0);
 });
 
-it('tells who asks again under a token that it was done, though it has used up the capacity', async () => {
+it('acknowledges a transaction retried with its token, even if the write capacity is exhausted', async () => {
   await create('spent', 1);
   const request = {
     TransactItems: [{ Put: { TableName: 'spent', Item: itemOf('a', 30_000) } }],
@@ -150,7 +150,7 @@ it('tells who asks again under a token that it was done, though it has used up t
   });
 });
 
-it('waits for the read capacity of a table once, however many items come again under a token', async () => {
+it('requests read capacity once per table for a retried transaction, however many items it has', async () => {
   await create('again', 1_000);
   const TransactItems = ['a', 'b', 'c'].map((k) => ({
     Put: { TableName: 'again', Item: itemOf(k) },
@@ -163,7 +163,7 @@ it('waits for the read capacity of a table once, however many items come again u
   expect(take.mock.calls.filter(([{ kind }]) => kind === 'read')).toHaveLength(1);
 });
 
-it('cancels a transaction for an index on demand in the words that AWS has for it', async () => {
+it('cancels a transaction with the AWS error message when an on-demand index is throttled', async () => {
   const index = {
     IndexName: 'narrow',
     KeySchema: keys.KeySchema,
@@ -188,14 +188,14 @@ it('cancels a transaction for an index on demand in the words that AWS has for i
   ]);
 });
 
-it('deletes what has expired though the table has no capacity left', async () => {
+it('deletes expired items even if the table has no capacity left', async () => {
   const TableName = 'expiring';
   await create(TableName, 1);
   await send('PutItem', {
     TableName,
     Item: { ...itemOf('a'), ends: { N: `${Math.floor(Date.now() / 1_000) - 10}` } },
   });
-  // It owes for a minute and more after this.
+  // This write overdraws the capacity for more than a minute.
   await send('PutItem', { TableName, Item: itemOf('large', 400_000) });
   await send('UpdateTimeToLive', {
     TableName,

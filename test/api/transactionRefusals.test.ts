@@ -1,4 +1,7 @@
-/** What the official client is told beside a running transaction, and of one for which there is no capacity. */
+/**
+ * Tests the errors that the AWS SDK receives for conflicts with a running transaction, and for
+ * transactions that exceed a table's capacity.
+ */
 import {
   TransactionCanceledException,
   TransactionConflictException,
@@ -19,7 +22,7 @@ const patiently = { timeout: 60_000 };
 let endpoint: StartedEndpoint;
 let db: DynamoDB;
 beforeAll(async () => {
-  // On a slow machine a sweep would end the transactions that are held up here.
+  // On a slow machine, the recovery sweep would abort the transactions that these tests pause.
   vi.spyOn(Sweep.prototype, 'pass').mockResolvedValue();
   endpoint = await startedEndpoint({ admission: { isHeld: true, serverMs: 60_000 } });
   db = officialClient(endpoint.url);
@@ -46,13 +49,16 @@ const errorOf = (call: Promise<unknown>): Promise<unknown> =>
     (error: unknown) => error,
   );
 
-/** Any other error as it is. */
+/** Returns the cancellation reasons of a cancelled transaction, or any other error unchanged. */
 async function reasonsOf(call: Promise<unknown>): Promise<unknown> {
   const error = await errorOf(call);
   return error instanceof TransactionCanceledException ? error.CancellationReasons : error;
 }
 
-/** Sends a transaction, whose steps of one kind do not leave before what this gives is called. */
+/**
+ * Starts a transaction and pauses its steps of the given kind. Returns a function that resumes
+ * them.
+ */
 async function heldAt(
   kind: Step['is'],
   send: () => Promise<unknown>,
@@ -77,7 +83,7 @@ async function heldAt(
   return goOn;
 }
 
-describe('beside a running transaction', () => {
+describe('during a running transaction', () => {
   const singleWrites = (k: string): readonly (() => Promise<unknown>)[] => [
     () => db.putItem(put(k, 'single')),
     () => db.putItem({ ...put(k, 'single'), ConditionExpression: 'attribute_not_exists(gone)' }),
@@ -88,7 +94,7 @@ describe('beside a running transaction', () => {
   ];
 
   it.each(['decide', 'release'] as const)(
-    'single writes are refused before its %s, whatever it does to their items, and stand after it',
+    'single writes to its items are rejected before its %s step, and succeed afterwards',
     async (kind) => {
       const keys = ['new', 'replaced', 'deleted', 'checked'].map((k) => `${kind} ${k}`);
       const [fresh = '', replaced = '', deleted = '', checked = ''] = keys;
@@ -114,7 +120,7 @@ describe('beside a running transaction', () => {
     },
   );
 
-  it('a put that comes before its prepare stands, and its condition sees that', async () => {
+  it('a put that arrives before the prepare step succeeds, and the condition of the transaction sees it', async () => {
     const Put = { ...put('raced', 'transaction'), ConditionExpression: 'attribute_not_exists(k)' };
     const send = () => reasonsOf(db.transactWriteItems({ TransactItems: [{ Put }] }));
     const goOn = await heldAt('prepare', send);
@@ -123,7 +129,7 @@ describe('beside a running transaction', () => {
     expect(await writerOf('raced')).toBe('single');
   });
 
-  it('other transactions are cancelled for the item that they share with it', async () => {
+  it('other transactions are cancelled if they share an item with it', async () => {
     await heldAt('decide', () =>
       db.transactWriteItems({ TransactItems: [{ Put: put('met', 'transaction') }] }),
     );
@@ -152,7 +158,7 @@ describe('beside a running transaction', () => {
   it.each([
     ['items', () => db.transactWriteItems({ TransactItems, ClientRequestToken: 'items' })],
     ['statements', () => db.executeTransaction({ TransactStatements, ClientRequestToken: 'ql' })],
-  ])('the same %s under its token are in progress, and done afterwards', async (_, send) => {
+  ])('resending the same %s with its token reports it in progress, and succeeds afterwards', async (_, send) => {
     const goOn = await heldAt('decide', send);
     const error = await errorOf(send());
     expect(error).toBeInstanceOf(TransactionInProgressException);
@@ -181,7 +187,7 @@ describe('a table that has no capacity left', () => {
     ['ThrottlingError', onDemand, 'exceeds the current capacity of your table or index'],
   ])('cancels writes and reads with the reason %s', async (Code, capacity, words) => {
     await db.createTable({ ...plainTable(Code), ...capacity });
-    // It costs more than the table saves up, and so it owes for minutes.
+    // This write costs more than the table's burst capacity, and overdraws it for minutes.
     await db.putItem(put('large', 'x'.repeat(400_000), Code));
     const reasons = [{ Code: 'None' }, { Code, Message: expect.stringContaining(words) as string }];
     const writes = [{ Put: put(Code, 'transaction') }, { Put: put('small', 'transaction', Code) }];
@@ -189,7 +195,7 @@ describe('a table that has no capacity left', () => {
 
     expect(await reasonsOf(db.transactWriteItems({ TransactItems: writes }))).toEqual(reasons);
     expect(await writerOf(Code)).toBeUndefined();
-    // A read is charged once it has found its item.
+    // A read is charged only after it has found its item, so the first reads may succeed.
     const read = () => reasonsOf(db.transactGetItems({ TransactItems: reads }));
     await expect.poll(read, patiently).toEqual(reasons);
   });

@@ -1,4 +1,7 @@
-/** The official client's transactions, and their errors; those of races and capacity are in transactionRefusals.test.ts. */
+/**
+ * Tests transactions and their errors through the AWS SDK. transactionRefusals.test.ts covers
+ * conflicts and capacity.
+ */
 import type {
   AttributeValue,
   DynamoDB,
@@ -85,7 +88,7 @@ describe('TransactWriteItems', () => {
     ]);
   });
 
-  it('does nothing where one item refuses, and gives all reasons in order', async () => {
+  it('writes nothing if one item fails, and returns all reasons in order', async () => {
     await write([put('taken', n(7)), put('text', { n: { S: 'seven' } })]);
     const Delete = {
       ...at('taken'),
@@ -112,7 +115,7 @@ describe('TransactWriteItems', () => {
     ['ADD n :v', { ':v': { N: '9e125' } }, 'Number overflow'],
     ['SET a.b = :v', { ':v': { N: '1' } }, 'document path provided in the update expression'],
     ['SET n = a + :v', { ':v': { N: '1' } }, 'refers to an attribute that does not exist'],
-  ])('is cancelled by what `%s` makes of its item', async (UpdateExpression, values, part) => {
+  ])('is cancelled if `%s` fails on its item', async (UpdateExpression, values, part) => {
     await write([put('full', { t: { S: 'x'.repeat(200_000) }, n: { N: '9e125' } })]);
     const Update = { ...at('full'), UpdateExpression, ExpressionAttributeValues: values };
     await expect(write([put('no'), { Update }])).rejects.toHaveProperty('CancellationReasons', [
@@ -122,7 +125,7 @@ describe('TransactWriteItems', () => {
     expect(await read('no')).toEqual([undefined]);
   });
 
-  it('takes the longest keys, of any characters', async () => {
+  it('accepts keys of the maximum length, with any characters', async () => {
     await db.createTable({
       ...plainTable('long'),
       AttributeDefinitions: [
@@ -146,18 +149,18 @@ describe('TransactWriteItems', () => {
   it.each<[string, TransactWriteItem[], object]>([
     ['an item named twice', [isThere('no')], invalid('multiple operations on one item')],
     [
-      'the same by an ARN',
+      'an item named twice, once by table ARN',
       [put('no', {}, 'arn:aws:dynamodb:local:000000000000:table/one')],
       invalid('multiple operations'),
     ],
-    ['a table that is not there', [put('a', {}, 'none')], { name: 'ResourceNotFoundException' }],
+    ['a nonexistent table', [put('a', {}, 'none')], { name: 'ResourceNotFoundException' }],
     ['101 items', keys('many', 100).map(count), invalid('length less than or equal to 100')],
-    ['two actions in one', [{ ...put('a'), ...count('b') }], invalid('only contain one of')],
-    ['no action', [{}], invalid('only contain one of')],
+    ['two actions in one element', [{ ...put('a'), ...count('b') }], invalid('only contain one of')],
+    ['an element without an action', [{}], invalid('only contain one of')],
     ['an empty key', [put('')], invalid('cannot contain an empty string')],
-    ['a key of another type', [put('a', { k: { N: '1' } })], cancelled('None', 'ValidationError')],
+    ['a key of the wrong type', [put('a', { k: { N: '1' } })], cancelled('None', 'ValidationError')],
     [
-      'two keys of another type',
+      'two keys of the wrong type',
       [put('a', { k: { N: '1' } }), put('b', { k: { N: '2' } })],
       cancelled('None', 'ValidationError', 'None'),
     ],
@@ -167,16 +170,16 @@ describe('TransactWriteItems', () => {
       invalid('Item size'),
     ],
     [
-      'no expression',
+      'an invalid expression',
       [{ Update: { ...at('a'), UpdateExpression: 'SET' } }],
       invalid('Invalid UpdateExpression'),
     ],
-  ])('refuses %s', async (_, others, error) => {
+  ])('rejects %s', async (_, others, error) => {
     await expect(write([put('no'), ...others])).rejects.toMatchObject(error);
     expect(await read('no')).toEqual([undefined]);
   });
 
-  it('tells of each item collection that it writes to once, where it is asked to', async () => {
+  it('reports each item collection that it writes once, if requested', async () => {
     const keyed = (AttributeName: string) => [
       { AttributeName: 'k', KeyType: 'HASH' } as const,
       { AttributeName, KeyType: 'RANGE' } as const,
@@ -212,13 +215,13 @@ describe('TransactWriteItems', () => {
     expect(await write(all)).not.toHaveProperty('ItemCollectionMetrics');
   });
 
-  it('takes 100 items', async () => {
+  it('accepts 100 items', async () => {
     const all = keys('hundred', 100);
     await write(all.map(count));
     expect(await read(...all)).toEqual(all.map((k) => item(k, n(1))));
   });
 
-  it('takes 4 MB and not a byte more, of what it sends or returns', async () => {
+  it('accepts exactly 4 MB in a request or a response, and no more', async () => {
     const all = keys('L', 16);
     const sized = (k: string, more = 0): TransactWriteItem =>
       put(k, { t: { S: 'x'.repeat((256 << 10) - 'kL100t'.length + more) } });
@@ -235,7 +238,7 @@ describe('TransactWriteItems', () => {
     expect(await read('more')).toEqual([item('more', n(1))]);
   });
 
-  it('does once what comes twice under a token, and refuses other content', async () => {
+  it('applies a request repeated with the same token once, and rejects different content', async () => {
     const token = { ClientRequestToken: 'token', ReturnConsumedCapacity: 'TOTAL' } as const;
     const [a, b] = [{ S: 'a' }, { S: 'b' }];
     await write([count('once'), put('order', { a, b })], token);
@@ -256,7 +259,7 @@ describe('TransactWriteItems', () => {
     expect(await read('once')).toEqual([item('once', n(1))]);
   });
 
-  it('tries anew what was cancelled under a token', async () => {
+  it('runs a cancelled transaction again when its token is reused', async () => {
     const send = () => write([isThere('later'), count('anew')], { ClientRequestToken: 'anew' });
     await expect(send()).rejects.toMatchObject(cancelled('ConditionalCheckFailed', 'None'));
     await write([put('later')]);
@@ -266,7 +269,7 @@ describe('TransactWriteItems', () => {
 });
 
 describe('TransactGetItems', () => {
-  it('projects each item by itself, for twice the capacity', async () => {
+  it('projects each item separately, for twice the capacity', async () => {
     await write([put('shown', n(1))]);
     const TransactItems = [
       { Get: { ...at('shown'), ProjectionExpression: 'n' } },
@@ -281,7 +284,7 @@ describe('TransactGetItems', () => {
     expect(ConsumedCapacity).toEqual([{ TableName: 'one', ...units, Table: units }]);
   });
 
-  it('tells the capacity of a table once, by whatever it is named', async () => {
+  it('reports the capacity of a table once, whether it is identified by name or by ARN', async () => {
     const arn = 'arn:aws:dynamodb:local:000000000000:table/one';
     const { ConsumedCapacity } = await db.transactGetItems({
       TransactItems: [{ Get: at('a') }, { Get: at('b', arn) }],
@@ -290,7 +293,7 @@ describe('TransactGetItems', () => {
     expect(ConsumedCapacity).toMatchObject([{ TableName: 'one', CapacityUnits: 4 }]);
   });
 
-  it('refuses a table that is not there, and is cancelled by a key of another type', async () => {
+  it('rejects a nonexistent table, and is cancelled by a key of the wrong type', async () => {
     const beside = (Get: ReturnType<typeof at>) =>
       db.transactGetItems({ TransactItems: [{ Get: at('a') }, { Get }] });
     await expect(beside(at('a', 'none'))).rejects.toHaveProperty(
@@ -302,7 +305,7 @@ describe('TransactGetItems', () => {
     );
   });
 
-  it('refuses no item, 101, and one that is named twice', async () => {
+  it('rejects an empty list, 101 items and a duplicate item', async () => {
     await expect(read(...keys('a', 101))).rejects.toMatchObject(invalid('or equal to 100'));
     await expect(read()).rejects.toMatchObject(invalid('length greater than or equal to 1'));
     await expect(read('a', 'a')).rejects.toMatchObject(invalid('multiple operations on one item'));
@@ -330,7 +333,7 @@ describe('ExecuteTransaction', () => {
     expect((await execute(select('p', 'AND n = 1'))).Responses).toEqual([{}]);
   });
 
-  it('is cancelled by an item that is there already, and by one that is not', async () => {
+  it('is cancelled by inserting an existing item or checking a missing one', async () => {
     await execute(insert('s'));
     await expect(
       execute(insert('t'), insert('s'), `EXISTS(${select('u', 'AND n = 1')})`),
@@ -338,7 +341,7 @@ describe('ExecuteTransaction', () => {
     expect(await read('t')).toEqual([undefined]);
   });
 
-  it('does once what comes twice under a token, and refuses other content', async () => {
+  it('applies statements repeated with the same token once, and rejects different content', async () => {
     const send = (k: string) =>
       db.executeTransaction({
         TransactStatements: [{ Statement: insert(k) }],
@@ -349,7 +352,7 @@ describe('ExecuteTransaction', () => {
     await expect(send('x')).rejects.toHaveProperty('name', 'IdempotentParameterMismatchException');
   });
 
-  it('refuses 101 statements, and two of one item', async () => {
+  it('rejects 101 statements, and two statements on one item', async () => {
     const many = Array.from({ length: 101 }, (_, i) => insert(`many${i}`));
     await expect(execute(...many)).rejects.toThrow('length less than or equal to 100');
     await expect(execute(insert('twice'), insert('twice'))).rejects.toThrow(
@@ -358,7 +361,7 @@ describe('ExecuteTransaction', () => {
     expect(await read('many0', 'twice')).toEqual([undefined, undefined]);
   });
 
-  it('refuses reads beside writes, and RETURNING; others refuse EXISTS', async () => {
+  it('rejects RETURNING and mixed reads and writes; EXISTS is rejected outside a transaction', async () => {
     await expect(execute(insert('v'), select('w'))).rejects.toMatchObject(
       invalid('both read and write'),
     );

@@ -1,4 +1,4 @@
-/** Exports, imports and bulk puts by the official client, with an archive on a real disk. */
+/** Tests exports, imports and bulk puts through the AWS SDK, with an archive on a real disk. */
 import { hash } from 'node:crypto';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -83,7 +83,7 @@ async function imported(request: ImportTableInput) {
 }
 
 it.concurrent(
-  'exports a table as AWS lays it out, and imports it again as it was',
+  'exports a table in the AWS layout, and imports it again unchanged',
   { timeout },
   async () => {
     const { ExportManifest = '', ...told } = await exported({ S3Prefix: 'out' });
@@ -116,7 +116,7 @@ it.concurrent(
   },
 );
 
-it.concurrent('restores a table from the same archive, as it is now', { timeout }, async () => {
+it.concurrent('restores the latest state of a table from the same archive', { timeout }, async () => {
   const TableName = 'music-restored';
   await client.restoreTableToPointInTime({
     SourceTableName: 'music',
@@ -128,7 +128,7 @@ it.concurrent('restores a table from the same archive, as it is now', { timeout 
   expect(new Set(await scan(TableName))).toEqual(new Set(await scan('music')));
 });
 
-it.concurrent('exports what a filter selects, once for a token', { timeout }, async () => {
+it.concurrent('exports the items that a filter selects, once per client token', { timeout }, async () => {
   const FilterSpecification = {
     FilterExpression: 'n > :n',
     ProjectionExpression: 'k',
@@ -145,7 +145,7 @@ it.concurrent('exports what a filter selects, once for a token', { timeout }, as
 });
 
 it.concurrent(
-  'imports the good rows of CSV files, and tells of the first bad one',
+  'imports the valid rows of CSV files, and reports the first invalid one',
   { timeout },
   async () => {
     await putFile('csv/1', 'a;5;x\nb;five;x\n');
@@ -183,7 +183,7 @@ it.concurrent(
   },
 );
 
-it.concurrent('leaves no table where there is nothing to import', { timeout }, async () => {
+it.concurrent('leaves no table behind if there is nothing to import', { timeout }, async () => {
   expect(await imported(importOf('void', 'none/'))).toMatchObject({ FailureCode: 'S3NoSuchKey' });
   await vi.waitUntil(
     async () => !(await client.listTables({})).TableNames!.includes('void'),
@@ -244,7 +244,7 @@ it.concurrent(
   },
 );
 
-it('refuses what it cannot do, and lists the rest page by page', { timeout }, async () => {
+it('rejects invalid and unsupported requests, and lists exports and imports page by page', { timeout }, async () => {
   const refusals: [Partial<ExportTableToPointInTimeInput>, string][] = [
     [{ S3Bucket: '..' }, 'S3Bucket'],
     [{ S3Prefix: 'a/../../..' }, 'S3Prefix'],

@@ -1,4 +1,6 @@
-/** Several endpoints serve one region: what one of them does with a table the others come to know. */
+/**
+ * Tests two endpoints of one region: each must notice when the other creates or deletes a table.
+ */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { ask, startedEndpoint } from './startedEndpoint.ts';
 import type { StartedEndpoint } from './startedEndpoint.ts';
@@ -22,9 +24,9 @@ const k = { k: { S: 'one' } };
 const send = async (url: string, operation: string, request: object) =>
   (await ask(url, operation, JSON.stringify(request))).json;
 
-it('keeps what is written to a table that was made anew by another endpoint', async () => {
+it('keeps a write to a table that another endpoint deleted and recreated', async () => {
   await send(endpoint.url, 'CreateTable', table);
-  // From now on the other one knows the table without asking, for a while.
+  // This request makes the other endpoint cache the table's metadata.
   await send(other, 'PutItem', { TableName, Item: k });
   await send(endpoint.url, 'DeleteTable', { TableName });
   let made: object = {};
@@ -34,14 +36,15 @@ it('keeps what is written to a table that was made anew by another endpoint', as
   expect(found).toEqual({ Item: { ...k, n: { N: '2' } } });
 });
 
-it('leaves nothing of a table that is deleted while both write to it', async () => {
+it('leaves no items in a table that is deleted while both endpoints write to it', async () => {
   let written = 0;
   const writeUntilRefused = async (url: string): Promise<unknown> => {
     for (;;) {
       const Item = { k: { S: `k${(written += 1)}` } };
       const { __type: refusal } = await send(url, 'PutItem', { TableName, Item });
       if (refusal === undefined) continue;
-      // Nobody knows of one that was under way as its group went. AWS's clients send it again.
+      // A write that was in flight when its group was deleted has an unknown outcome. The AWS SDK
+      // would retry it.
       const isUnknown = (refusal as string).endsWith('#InternalServerError');
       return isUnknown ? (await send(url, 'PutItem', { TableName, Item }))['__type'] : refusal;
     }
@@ -57,10 +60,10 @@ it('leaves nothing of a table that is deleted while both write to it', async () 
     Count: 0,
   });
   expect(endpoint.warned).toEqual([]);
-  // Half of the time for which the endpoint's client would ask a group that is no more.
+  // This timeout is half the time for which an endpoint would keep retrying a deleted group.
 }, 30_000);
 
-it('comes to the end of a deletion whose endpoint has ended for good', async () => {
+it('completes a deletion after the endpoint that started it has stopped permanently', async () => {
   await send(endpoint.url, 'DeleteTable', { TableName });
   await endpoint.endFirst();
   await expect

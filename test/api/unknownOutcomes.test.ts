@@ -77,7 +77,7 @@ it('acknowledges a repeated transaction whose items cannot be read', async () =>
   expect(refusals).toBe(1);
 });
 
-it('does not acknowledge a write that no group took', async () => {
+it('does not acknowledge a write that no group accepted', async () => {
   replaceWrites({ 'moved-item': () => Promise.resolve({ isDone: false, seen: undefined }) });
   expect(await errorOf('PutItem', put('moved-item'))).toBe('ResourceNotFoundException');
 });
@@ -88,7 +88,7 @@ it('does not report a committed transaction as invalid', { timeout: 60_000 }, as
   expect(await errorOf('TransactWriteItems', { TransactItems })).toBe('InternalServerError');
 });
 
-it('answers 500 for any cause of an unknown outcome, and logs an unexpected one', () => {
+it('returns 500 for any cause of an unknown outcome, and logs an unexpected cause', () => {
   const bug = new TypeError('a bug');
   const warned: unknown[] = [];
   for (const cause of [new GroupGone('deleted'), new Refused('invalid'), bug]) {

@@ -1,4 +1,7 @@
-/** Which connections are ended for answers that do not leave; slowClients.test.ts has real ones. */
+/**
+ * Tests which connections are closed because the client does not read its responses. The sockets
+ * are fakes; slowClients.test.ts uses real ones.
+ */
 import type { Socket } from 'node:net';
 import { Writable } from 'node:stream';
 import { expect, it } from 'vitest';
@@ -25,7 +28,7 @@ function watched() {
   return { time, unread, sockets, ended: () => sockets.map(({ destroyed }) => destroyed) };
 }
 
-it('ends none that is idle, or from which something has left', () => {
+it('closes a stalled connection, but not one that is idle or making progress', () => {
   const { time, sockets, ended } = watched();
   for (const socket of sockets.slice(1)) socket.write('a');
   time.look();
@@ -34,7 +37,7 @@ it('ends none that is idle, or from which something has left', () => {
   expect(ended()).toEqual([false, false, true]);
 });
 
-it('makes room by the eldest that has had its time, and by none that was read', () => {
+it('evicts the oldest unread response after its grace period, and ignores responses that were read', () => {
   const { time, unread, sockets, ended } = watched();
   unread.hold(sockets[0]!, megabyte)!();
   unread.hold(sockets[1]!, 2 * megabyte);

@@ -1,4 +1,4 @@
-/** `WarmThroughput` follows what an on-demand table has served, on a simulated clock. */
+/** Tests that `WarmThroughput` tracks the traffic of an on-demand table, on a simulated clock. */
 import { expect, it, onTestFinished } from 'vitest';
 import { SimulatedClock } from '../../bench/lessons/simulatedClock.ts';
 import { Meter } from '../../src/api/capacity/metering.ts';
@@ -27,7 +27,9 @@ function endpointWith(isHeld: boolean, settings: Partial<Table> = {}) {
   const ending = new AbortController();
   void runWarming(context, ending.signal);
   onTestFinished(() => ending.abort());
-  /** Offers so many write units each second, and half as many again to the index. */
+  /**
+   * Requests `units` write units per second from the table, and 1.5 times as many from the index.
+   */
   const write = async (units: number, seconds: number): Promise<void> => {
     for (let second = 0; second < seconds; second += 1) {
       const meter = new Meter(context, { table, kind: 'write' });
@@ -54,7 +56,7 @@ it('rises to the rate that an unthrottled table and its index sustain, and stays
   expect(warm()).toEqual({ read: 12_000, write: 5_400, index: 8_100 });
 });
 
-it('rises to twice the peak of a throttled table, when that is allowed and no sooner', async () => {
+it('rises to twice the peak of a throttled table, but only after the scaling delay', async () => {
   const { write, warm } = endpointWith(true);
   await write(3_500, 29 * 60);
   expect(warm().write).toBe(4_000);
