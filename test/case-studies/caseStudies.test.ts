@@ -1,4 +1,7 @@
-/** Keeps the page, the files and the table of studies in step. `npm run case-studies` runs them. */
+/**
+ * Checks that the documentation page, the files and the table of studies agree. `npm run
+ * case-studies` runs the studies themselves.
+ */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';

@@ -1,4 +1,4 @@
-/** Turns the table of studies into commands, each with the outcome that it must have. */
+/** Turns the table of studies into commands, each with its expected outcome. */
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { replayReportSchema } from '../../conformance/report/schemas/replayReport.ts';
@@ -7,19 +7,25 @@ import { bugs, conforming, filesOf, fixedStudy, npmFolder, packageOf } from './s
 import { type Bug, type Study, symptomOf } from './studies.ts';
 
 export interface Check {
-  /** What filters are matched against. */
+  /** The name that command-line filters match against. */
   readonly name: string;
   readonly expectation: string;
   readonly isSeeded: boolean;
-  /** Why it cannot run on this machine, if it cannot. */
+  /** Returns the reason why the check cannot run on this machine, or undefined if it can. */
   skipped?(): string | undefined;
-  /** Resolves to what happened instead, or to undefined if the expectation holds. */
+  /**
+   * Resolves to undefined if the expectation holds, and otherwise to a description of what
+   * happened.
+   */
   run(seed: number): Promise<string | undefined>;
 }
 
 const cli = join(import.meta.dirname, '../../dist/conformance/cli.js');
 
-/** Without a symptom, the code must conform. */
+/**
+ * Runs `bisim replay` and expects a failure that matches `symptom`, or no failure if there is no
+ * symptom.
+ */
 async function replay(
   cwd: string,
   args: readonly string[],
@@ -57,7 +63,7 @@ function scriptCheck(study: Study, script: string, isBuggy: boolean): Check {
       const args = [`${study.library}/${script}`, packageOf(study)];
       const options = { cwd: npmFolder, reject: false, timeout: 60_000 };
       const { exitCode, stderr } = await execa(process.execPath, args, options);
-      // A script that crashes also exits with 1, and shows nothing.
+      // A script that crashes also exits with 1, so only a failed assertion demonstrates the bug.
       const holds = isBuggy ? stderr.includes('ERR_ASSERTION') : exitCode === 0;
       return holds ? undefined : `exit code ${exitCode}: node ${args.join(' ')}\n${stderr}`;
     },

@@ -5,7 +5,7 @@ import type { ReplayFailure } from '../../conformance/report/schemas/replayRepor
 
 export const npmFolder: string = join(import.meta.dirname, 'npm');
 
-/** The binding `LIBRARY/BINDING-VERSION.ts` against the model `LIBRARY/MODEL.cfg`. */
+/** A replay of the binding `LIBRARY/BINDING-VERSION.ts` against the model `LIBRARY/MODEL.cfg`. */
 export interface Study {
   readonly library: string;
   readonly version: string;
@@ -14,9 +14,14 @@ export interface Study {
 }
 
 export interface Bug extends Study {
-  /** Shows the bug without Bisim, by failing an assertion. Its argument names the package. */
+  /**
+   * A script that demonstrates the bug without Bisim, by failing an assertion. Its argument names
+   * the package.
+   */
   readonly script: string;
-  /** Matches `symptomOf` a failure, so that another violation does not count as this bug. */
+  /**
+   * Must match the result of `symptomOf`, so that an unrelated failure does not count as this bug.
+   */
   readonly symptom: RegExp;
   /** A version that conforms to the same model and passes the script. */
   readonly fixed?: string;
@@ -163,7 +168,7 @@ export function fixedStudy({ library, binding, model, fixed }: Bug): Study | und
   return fixed === undefined ? undefined : { library, binding, model, version: fixed };
 }
 
-/** Paths relative to `npmFolder`. */
+/** Returns the paths of the binding and the model, relative to `npmFolder`. */
 export function filesOf({ library, version, binding, model }: Study): [string, string] {
   return [`${library}/${binding}-${version}.ts`, `${library}/${model}.cfg`];
 }

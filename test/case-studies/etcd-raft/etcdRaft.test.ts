@@ -1,4 +1,7 @@
-/** etcd's Raft library against Election.tla. Its first build takes 30 CPU seconds: BISIM_LONG=1. */
+/**
+ * Checks etcd's Raft library against Election.tla. The first build takes 30 CPU seconds, so the
+ * replays run only with BISIM_LONG=1.
+ */
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -47,7 +47,7 @@ type Cluster struct {
 	Constants
 	nodes map[uint64]*raft.RawNode
 	disks map[uint64]*raft.MemoryStorage
-	// The library's own messages, by their form in the spec.
+	// The library's messages in flight, keyed by their representation in the spec.
 	network map[Message]*pb.Message
 }
 
@@ -137,7 +137,7 @@ func (c *Cluster) send(m *pb.Message) {
 	c.network[sent] = m
 }
 
-// campaign leaves it to the library to refuse: only the model's bound is checked here.
+// campaign checks only the model's bound on terms. The library decides whether to start an election.
 func campaign(c *Cluster, args Args) bool {
 	node := c.nodes[args.N]
 	before := node.BasicStatus().GetTerm()

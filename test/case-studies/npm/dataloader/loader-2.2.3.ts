@@ -7,7 +7,7 @@ interface Subject {
   readonly cacheMap: Map<string, Promise<string>>;
   readonly requests: { keys: readonly string[]; end(ok: boolean): void }[];
   readonly most: number;
-  /** The loads of the current window. */
+  /** The number of uncached loads in the current batch window. */
   loads: number;
 }
 

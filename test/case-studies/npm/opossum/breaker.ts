@@ -4,7 +4,7 @@ import type Breaker from 'opossum';
 interface Subject {
   readonly runtime: Runtime;
   readonly breaker: Breaker<[string]>;
-  /** Ends each admitted call with a result of the spec. */
+  /** The calls in flight, each with a callback that completes it with one of the spec's results. */
   readonly flying: Map<string, (result: string) => void>;
 }
 
