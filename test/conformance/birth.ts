@@ -1,4 +1,6 @@
-/** Binding of src/protocol/birth.ts to specs/split/Birth.tla. The view is total. */
+/**
+ * Binds src/protocol/birth.ts to specs/split/Birth.tla. The view covers every variable of the spec.
+ */
 import { defineBinding } from '../../conformance/binding/binding.ts';
 import { begin, crash, init, lead, persist, propose, slot } from './birth/environment.ts';
 import type { Member, World } from './birth/environment.ts';

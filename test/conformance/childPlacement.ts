@@ -1,6 +1,6 @@
 /**
- * Binding of specs/placement/ChildPlacement.tla to the functions with which the splitter and the control
- * plane change a table's record, a leader splits its group, and a disk bears or drops a replica.
+ * Binds specs/placement/ChildPlacement.tla to the functions with which the splitter and the control
+ * plane update a table's record, a leader splits its group, and a disk creates or drops a replica.
  */
 import { defineBinding } from '../../conformance/binding/binding.ts';
 import * as placement from '../../src/protocol/placement.ts';
@@ -13,14 +13,17 @@ import { contentKey } from './contentKey.ts';
 
 interface World {
   readonly record: State;
-  /** What the parent says of itself. */
+  /** The parent group's own record of its key range. */
   readonly range: Range;
   readonly disks: Readonly<Record<string, Disk>>;
   readonly generationsMax: number;
-  /** The generation in which the child was reserved; 0 until then. */
+  /** The generation in which the child was reserved, or 0 if it has not been reserved yet. */
   readonly reserved: number;
+  /** For each splitter, the generation in which it requests the split, or 0. */
   readonly working: Readonly<Record<string, number>>;
+  /** The splitters that saw their generation end without a split. */
   readonly givenUp: ReadonlySet<string>;
+  /** The generations in which the split has been requested. */
   readonly asked: ReadonlySet<number>;
 }
 
@@ -43,7 +46,10 @@ const withRecord = (world: World, record: State | undefined): World | undefined 
 const withDisk = (world: World, disk: Disk | undefined): World | undefined =>
   disk && { ...world, disks: { ...world.disks, [disk.id]: disk } };
 
-/** What a splitter concludes from the parent's range; undefined if it has not taken up the split. */
+/**
+ * The outcome that splitter `s` infers from the parent's range, or undefined if it is not working
+ * on the split.
+ */
 function outcomeFor({ range, working }: World, s: string): children.SplitOutcome | undefined {
   return working[s] === 0 ? undefined : children.splitOutcome(range, child, working[s]!);
 }
@@ -51,7 +57,7 @@ function outcomeFor({ range, working }: World, s: string): children.SplitOutcome
 const ended = (world: World, number: number): State | undefined =>
   placement.end(world.record, { number, without: without(world, number) });
 
-/** The control plane asks for it once the record no longer wants the group. */
+/** The control plane drops a replica only once the record marks its group as ending or ended. */
 function drop(world: World, d: string, number: number): World | undefined {
   const group = world.record.groups.find((each) => each.number === number);
   if (group?.phase.startsWith('end') !== true) return undefined;
@@ -84,7 +90,7 @@ export const childPlacementBinding = defineBinding<World>({
       table: record.table,
       child: listed ? childViews[listed.phase] : reserved === 0 ? 'none' : 'refused',
       reserved: Math.max(1, reserved),
-      // The split begins a generation, too, which the spec does not count.
+      // In the code, the split itself starts a new generation, which the spec does not count.
       generation: range.generation - (range.child === null ? 0 : 1),
       split: range.child !== null,
       parents: new Set(holding(world, parent)),
@@ -97,7 +103,7 @@ export const childPlacementBinding = defineBinding<World>({
     Reserve: (world) => {
       const { generation } = world.range;
       const reserving = { number: child, from: at, members: membersOf(world), generation };
-      // A number is given out once.
+      // A group number is allocated only once.
       if (world.reserved > 0) return undefined;
       const record = children.reserveChild(world.record, reserving);
       return withRecord({ ...world, reserved: generation }, record);

@@ -1,6 +1,7 @@
 /**
- * The `key` of bindings whose code asks what a value is, and never which object it is. Replay's own key tells apart
- * states that share their parts differently, and so expands one state several times.
+ * A state `key` for bindings whose code compares values by content, never by identity. Replay's
+ * default key distinguishes equal states that share objects differently, and would therefore expand
+ * one state several times.
  */
 const listed = (_: string, value: unknown): unknown =>
   value instanceof Set || value instanceof Map ? [...value] : value;

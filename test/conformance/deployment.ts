@@ -1,4 +1,4 @@
-/** Binding of src/protocol/deployment.ts to specs/deployment/Deployment.tla. */
+/** Binds src/protocol/deployment.ts to specs/deployment/Deployment.tla. */
 import { defineBinding } from '../../conformance/binding/binding.ts';
 import { hear, init, pin, start, stop, write } from '../../src/protocol/deployment.ts';
 import type { State } from '../../src/protocol/deployment.ts';
@@ -52,7 +52,7 @@ export const deploymentBinding = defineBinding<World>({
       const { isUp, state } = world.nodes[n]!;
       const others = Object.keys(state.heard);
       if (!isUp || !stop(others.map((m) => world.nodes[m]!.isUp))) return undefined;
-      // Its folder is all that is left of it.
+      // Only the node's persisted state survives, so reset the rest as a restart would.
       return changed(world, n, start(state, { reads: state.reads, others }), { isUp: false });
     },
     Start(world, { n, f }: Format) {

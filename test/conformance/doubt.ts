@@ -1,6 +1,6 @@
 /**
- * Binding of src/protocol/doubt.ts to specs/repair/Doubt.tla: the members of a group, and the promises
- * between them. The view is total.
+ * Binds src/protocol/doubt.ts to specs/repair/Doubt.tla. The world contains the members of one
+ * group and the promises that they have sent. The view covers every variable of the spec.
  */
 import { defineBinding } from '../../conformance/binding/binding.ts';
 import type { TlaValue } from '../../conformance/value/value.ts';
@@ -11,6 +11,7 @@ import type { Member, Promise, World } from './doubt/environment.ts';
 
 type Constants = Readonly<Record<string, TlaValue>>;
 type OfBallot = { readonly r: string; readonly b: number };
+/** An element of the spec's `told`: member `by` reported its promised ballot to member `of`. */
 interface Told {
   readonly of: string;
   readonly by: string;
@@ -21,7 +22,7 @@ type Numbers = Readonly<Record<string, number>>;
 const sorted = (all: TlaValue | undefined): string[] => [...(all as ReadonlySet<string>)].sort();
 const listOf = <T>(all: TlaValue | undefined): T[] => [...(all as unknown as ReadonlySet<T>)];
 
-/** Ballots are numbers in the spec. */
+/** The spec represents a ballot as a plain number. */
 const ballotOf = (round: number): Ballot => ({ epoch: 1, round, replica: '' });
 
 const boundsOf = (constants: Constants): World['bounds'] => ({
@@ -56,7 +57,7 @@ function answer(world: World, { r, b }: OfBallot): World | undefined {
 function lead(world: World, b: number, some: readonly string[]): World | undefined {
   const owner = world.members[ownerOf(world, b)]!;
   const heard = world.promises.filter(({ ballot, from }) => ballot === b && some.includes(from));
-  // Whoever stands has heard itself.
+  // A candidate always counts its own promise.
   const hears = heard.length === some.length && some.includes(ownerOf(world, b));
   if (!world.asking.includes(b) || owner.promised !== b || !hears) return undefined;
   const members = Object.keys(world.members);
@@ -65,7 +66,7 @@ function lead(world: World, b: number, some: readonly string[]): World | undefin
   return { ...world, value, asking: world.asking.filter((ballot) => ballot !== b) };
 }
 
-/** One in doubt is asked to once all have promised. */
+/** The leader asks a member in doubt to join only after all remaining members have promised. */
 function join(world: World, { r, b }: OfBallot): World | undefined {
   const { own, promised, accepted } = world.members[r]!;
   if (world.value[b - 1] === 0 || promised !== b || accepted >= b) return undefined;

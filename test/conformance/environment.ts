@@ -1,7 +1,6 @@
 /**
- * What surrounds a replication group, as pure actions of
- * specs/replication/Replication.tla: clients that call and give up, crashes and
- * restarts, and time.
+ * The environment of a replication group, as pure actions of specs/replication/Replication.tla:
+ * client calls, retries and timeouts, crashes and restarts, and the passage of time.
  */
 import type { ReplicaId } from '../../src/protocol/replication/ballot.ts';
 import { durable, keepable } from '../../src/protocol/replication/operators.ts';
@@ -23,7 +22,7 @@ export function invoke(world: World, c: string): World | undefined {
   return settle({ ...world, calls: { ...world.calls, [c]: call } });
 }
 
-/** Whether whoever took a call leads no more, and has said so. */
+/** Whether the leader that received the call has stepped down and told the client so. */
 function isAbandoned(world: World, c: string): boolean {
   if (callOf(world, c).status !== 'taken') return false;
   return !world.model.replicas.some((r) =>
@@ -40,7 +39,7 @@ function withCall(world: World, c: string, call: CallState): World {
   return { ...world, calls: { ...world.calls, [c]: call } };
 }
 
-/** The client's own rule decides whether the attempt leaves the write in doubt. */
+/** The production client's rule decides whether the failed attempt leaves the write in doubt. */
 function retried(world: World, c: string, result: 'unknown' | 'unanswered'): World {
   const call = callOf(world, c);
   const late = told(result, call.late) === 'unknown';
@@ -52,7 +51,10 @@ export function askAgain(world: World, c: string): World | undefined {
   return retried(world, c, 'unknown');
 }
 
-/** No answer comes in time: what was sent may arrive from now on, and for ever. */
+/**
+ * The call times out and the client retries. From now on, a copy of the request may arrive at any
+ * time.
+ */
 export function overdue(world: World, c: string): World | undefined {
   const call = callOf(world, c);
   if (!world.model.again.has(c) || call.late) return undefined;
@@ -60,13 +62,13 @@ export function overdue(world: World, c: string): World | undefined {
   return retried(world, c, 'unanswered');
 }
 
-/** How much of its commit a replica may have kept. */
+/** The commit indexes that replica `r` may have persisted, one of which survives a crash. */
 export function keptBy(world: World, r: ReplicaId): readonly number[] {
   const most = world.model.keeping.has(r) ? keepable(replicaOf(world, r)) : 0;
   return Array.from({ length: most + 1 }, (_, kept) => kept);
 }
 
-/** What is not durable is lost with all that is not written. */
+/** A crash loses the replica's unsynced writes and all of its in-memory state. */
 export function crash(world: World, r: ReplicaId, kept: number): World | undefined {
   const { model } = world;
   if (world.alive[r] !== true || !model.crashable.has(r)) return undefined;
@@ -98,7 +100,7 @@ export function restarted(world: World, r: ReplicaId): World | undefined {
   });
 }
 
-/** One tick on every clock but the slow one's. */
+/** Advances every clock by one tick, except that of the replica `slow`. */
 export function advance(world: World, slow: string): World | undefined {
   const { model } = world;
   if (model.lease === 0 || !timed(world)) return undefined;
@@ -112,8 +114,8 @@ export function advance(world: World, slow: string): World | undefined {
 }
 
 /**
- * One tick on every clock but that of r, whose machine is suspended: once it knows, it gives up what
- * it leads.
+ * Advances every clock by one tick, except that of `r`, whose machine is suspended. On resuming,
+ * `r` detects the suspension and relinquishes any leadership.
  */
 export function suspend(world: World, r: ReplicaId): World | undefined {
   const { model } = world;
@@ -123,6 +125,7 @@ export function suspend(world: World, r: ReplicaId): World | undefined {
   return settle(perform(awake, r, relinquish) ?? awake);
 }
 
+/** Whether any lease or lease message has yet to expire, so that a tick has an effect. */
 function timed(world: World): boolean {
   const about = world.msgs.some(
     (m) => (m.type === 'renew' || m.type === 'grant') && leftOf(world, m) > 0,

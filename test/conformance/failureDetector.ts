@@ -1,6 +1,7 @@
 /**
- * Binding of src/protocol/failureDetector.ts to specs/detection/FailureDetector.tla: a leader, its
- * followers, and a network with links that may be cut (failureDetector/group.ts). The view is total.
+ * Binds src/protocol/failureDetector.ts to specs/detection/FailureDetector.tla. The world contains
+ * a leader, its followers, and a network whose links can be cut (failureDetector/group.ts). The
+ * view covers every variable of the spec.
  */
 import { defineBinding } from '../../conformance/binding/binding.ts';
 import type { TlaValue } from '../../conformance/value/value.ts';
@@ -51,7 +52,7 @@ function took(world: World, r: string, step: Step<Follower> | undefined): World 
   return withSent({ ...world, followers }, sentBy(step.outputs));
 }
 
-/** The messages of a type that have come to r. */
+/** Lists the messages of one type that are addressed to the action's replica, `r` or `p`. */
 const arrived = (type: Message['type']) => (world: World, args: Record<string, unknown>) =>
   world.messages.filter((m) => m.type === type && m.to === (args['r'] ?? args['p']));
 
@@ -68,7 +69,10 @@ function question(world: World, r: string): World | undefined {
   return next && { ...next, steady: { ...world.steady, [r]: steady } };
 }
 
-/** A running leader is not late, and a heartbeat arrives before the next is due. */
+/**
+ * Time cannot pass while a running leader's heartbeat is due, or while a heartbeat is in flight to
+ * a follower that has not started an election.
+ */
 function passTime(world: World): World | undefined {
   const { bounds, messages, leader, followers, steady } = world;
   if (world.alive && leader.due === 0) return undefined;

@@ -1,8 +1,11 @@
 /**
- * Binding of src/protocol/globalAdmission.ts to specs/admission/GlobalAdmission.tla: one server, one
- * record per router, a network whose messages grow old, and a client that meters what routers let
- * it spend. The view is total. What must hold: network and meter learn only from the code's
- * outputs, and every message is offered to every action that receives one.
+ * Binds src/protocol/globalAdmission.ts to specs/admission/GlobalAdmission.tla. The system contains
+ * one server, the routers, a network in which messages expire, and a meter of the tokens that the
+ * routers spend. The view covers every variable of the spec.
+ *
+ * Invariants:
+ * - The network and the meter are updated only from the code's outputs.
+ * - Every message is offered to every action that receives messages.
  */
 import { defineBinding } from '../../conformance/binding/binding.ts';
 import type { TlaValue } from '../../conformance/value/value.ts';
@@ -27,7 +30,7 @@ import type {
 
 type Constants = Record<string, TlaValue>;
 
-/** A message and how long it still lives; the code sees the message alone. */
+/** A message in flight and its remaining lifetime. The code sees only the message. */
 interface Travelling {
   readonly message: RequestMessage | GrantMessage;
   readonly life: number;
@@ -66,7 +69,10 @@ function routerOf(system: System, r: TlaValue | undefined): Router {
   return router;
 }
 
-/** Router r took `step`. A message it sends lives as long as the request it made. */
+/**
+ * Applies a step of router `r`. Any message that it sends starts with the full lifetime of a
+ * request.
+ */
 function routerTook(system: System, r: TlaValue | undefined, step: Step<Router> | undefined) {
   if (!step) return undefined;
   const sent = step.outputs.flatMap((output) =>
@@ -83,7 +89,10 @@ function meter(system: System, r: TlaValue | undefined, cost: number): System | 
   return next && { ...next, spent: system.spent + (admitted ? cost : 0) };
 }
 
-/** The server takes a request of r off the network; the grant lives no longer than the request. */
+/**
+ * The server takes a request from `r` off the network. The grant inherits the request's remaining
+ * lifetime.
+ */
 function serve(system: System, r: TlaValue | undefined, choice: Travelling): System | undefined {
   const { message, life } = choice;
   if (message.type !== 'Request' || message.router !== r) return undefined;
@@ -96,7 +105,7 @@ function serve(system: System, r: TlaValue | undefined, choice: Travelling): Sys
   return { ...system, server: step.state, network: [...kept, ...sent] };
 }
 
-/** A grant stays on the network after it was received: it may come again. */
+/** A grant stays on the network after it is received, so it may be delivered again. */
 function deliver(system: System, r: TlaValue | undefined, { message }: Travelling) {
   if (message.type !== 'Grant' || message.router !== r) return undefined;
   return routerTook(system, r, receiveGrant(routerOf(system, r), { message }));
@@ -138,7 +147,10 @@ interface Model {
   readonly spent: number;
 }
 
-/** A router's last request has number `lifetime`; one asked a unit earlier has one less. */
+/**
+ * The spec has no request numbers, so they are derived from age: a router's latest request gets the
+ * number `lifetime`, and a request sent one tick earlier gets one less.
+ */
 function decode(values: Record<string, TlaValue>, constants: Constants): System {
   const model = values as unknown as Model;
   const { setup, names } = fixedOf(constants);

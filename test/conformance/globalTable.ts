@@ -1,4 +1,7 @@
-/** Binding of src/protocol/globalTable.ts to specs/global/GlobalTable.tla. The name of a region is its number. */
+/**
+ * Binds src/protocol/globalTable.ts to specs/global/GlobalTable.tla. The spec numbers the regions,
+ * and the binding uses each number as the region's name.
+ */
 import { defineBinding } from '../../conformance/binding/binding.ts';
 import { expire, init, merge, unmark, write } from '../../src/protocol/globalTable.ts';
 import type { Copy } from '../../src/protocol/globalTable.ts';

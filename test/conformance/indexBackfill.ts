@@ -1,6 +1,7 @@
 /**
- * Binding of specs/indexes/IndexBackfill.tla to `workOnIndexes`, which builds and drops an index, with the
- * fences and the `Feed` that it uses. Each phase is taken up by a new endpoint, from the table's record.
+ * Binds specs/indexes/IndexBackfill.tla to `workOnIndexes`, which builds and drops an index,
+ * together with the fences and the `Feed` that it uses. Each phase starts on a new endpoint, which
+ * resumes from the table's record.
  */
 import { defineRunningBinding } from '../../conformance/binding/runningBinding.ts';
 import { beginning } from '../../src/api/indexes/indexWork.ts';
@@ -11,7 +12,7 @@ import { Feeding } from './indexes/feeding.ts';
 import type { OfFeeder, OfKey } from './indexes/feeding.ts';
 import { entryKeyOf, index, itemKey, itemView, none, plainTable } from './indexes/groups.ts';
 
-/** The record as `UpdateTable` leaves it. */
+/** The table's record as `UpdateTable` leaves it. */
 const tableWith = (phase: IndexWork['phase']): Table => ({
   ...plainTable,
   version: 1,
@@ -34,7 +35,7 @@ async function building(world: Feeding, stale?: Table): Promise<Endpoint> {
   return endpoint;
 }
 
-/** Its endpoint may have read the record before the index was dropped. */
+/** The endpoint may be working from a stale record, read before the index was dropped. */
 async function fence(world: Feeding): Promise<boolean> {
   const endpoint = await building(world, made);
   if (!endpoint.waitsFor('fence')) return false;
@@ -55,7 +56,7 @@ async function find(world: Feeding, { f }: OfFeeder): Promise<boolean> {
   const { items } = await endpoint.answer<{ items: readonly string[] }>('page');
   const keys = items.map((text) => itemView(text).key).filter((key) => key !== none);
   feeder.marks = new Set([{ write: 0, keys: new Set(keys) }]);
-  // An item without an entry is read again, but nothing follows from it.
+  // The feeder rereads an item that has no index entry, but the read has no effect.
   if (keys.length === 0 && endpoint.waitsFor('item')) await endpoint.answer('item');
   return true;
 }

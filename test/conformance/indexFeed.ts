@@ -1,6 +1,6 @@
 /**
- * Binding of specs/indexes/IndexFeed.tla to the endpoints' `Feed`, and to the code with which a leader
- * decides on writes of items and of index entries.
+ * Binds specs/indexes/IndexFeed.tla to the endpoints' `Feed`, and to the code with which a leader
+ * evaluates writes of items and of index entries.
  */
 import { defineRunningBinding } from '../../conformance/binding/runningBinding.ts';
 import { Feeding } from './indexes/feeding.ts';

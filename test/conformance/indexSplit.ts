@@ -1,6 +1,7 @@
 /**
- * Binding of specs/indexes/IndexSplit.tla to `Feed` and the routing cache, while the groups of the item and
- * of its entries split. A feeder learns of splits when it locates the index, or in `NoticeSplit`.
+ * Binds specs/indexes/IndexSplit.tla to `Feed` and the routing cache, while the groups that hold
+ * the item and its index entries split. A feeder learns of splits when it locates the index, or in
+ * `NoticeSplit`.
  */
 import { defineRunningBinding } from '../../conformance/binding/runningBinding.ts';
 import { Feeding } from './indexes/feeding.ts';
@@ -10,7 +11,9 @@ import { entryKeyOf, Groups, itemKey } from './indexes/groups.ts';
 const parent = new Groups().ownerOf(itemKey);
 
 class Splitting extends Feeding {
+  /** The item's last write whose mark is stored in the parent group. */
   cut = this.writesMax;
+  /** The counter's value when the index group split, or 0 if it has not split. */
   apart = 0;
   child: number | undefined;
 }

@@ -1,6 +1,6 @@
 /**
- * Binding of specs/wal/ItemCommit.tla to the real ItemStore, on an engine in memory. The log's sync
- * and the engine's write each wait until the model completes them.
+ * Binds specs/wal/ItemCommit.tla to the real ItemStore, on an in-memory engine. The log's sync and
+ * the engine's write each block until the model completes them.
  */
 import { setImmediate } from 'node:timers/promises';
 import { defineRunningBinding } from '../../conformance/binding/runningBinding.ts';
@@ -10,14 +10,14 @@ import { ItemStore } from '../../src/storage/items/itemStore.ts';
 import type { Engine } from '../../src/storage/items/itemStore.ts';
 import { StoreStopped } from '../../src/storage/items/storeFailure.ts';
 
-/** A call that the store is waiting for. */
+/** A blocked call that the store is waiting for. */
 interface HeldCall {
   readonly phase: 'log' | 'disk';
   readonly resolve: () => void;
   readonly reject: (error: Error) => void;
 }
 
-/** What a restart loses. */
+/** The volatile state, which a restart loses. */
 interface Memory {
   held?: HeldCall | undefined;
   batch?: ReadonlyMap<number, number>;
@@ -36,7 +36,7 @@ interface World {
 const hold = (memory: Memory, phase: HeldCall['phase']): Promise<void> =>
   new Promise((resolve, reject) => (memory.held = { phase, resolve, reject }));
 
-/** The engine stands for the disk after a power cut, so an unsynced batch never reaches it. */
+/** The engine represents the disk after a power failure, so an unsynced batch never reaches it. */
 function withHeldWrites(engine: Engine, memory: Memory): Engine {
   const batch = () => {
     const chained = engine.batch();
@@ -68,7 +68,10 @@ async function open(engine: Engine): Promise<Pick<World, 'store' | 'memory'>> {
   return { store, memory };
 }
 
-/** Completes the held call, if it is of this phase, and lets the store run until it waits again. */
+/**
+ * Completes the blocked call, if it belongs to this phase, and lets the store run until it blocks
+ * again.
+ */
 async function release(
   { memory }: World,
   phase: HeldCall['phase'],
@@ -118,7 +121,7 @@ function observe({ groups, slots, engine, logged, store, memory }: World) {
 export const itemCommit = defineRunningBinding<World>({
   name: 'itemCommit',
   spec: 'specs/wal/ItemCommit.tla',
-  // The model's own steps interleave applying with every stage of a commit.
+  // The model's own steps already interleave `Apply` with every stage of a commit.
   overlap: false,
   start: async ({ Groups, SlotMax }) => {
     const engine = await memoryEngine();
@@ -129,7 +132,8 @@ export const itemCommit = defineRunningBinding<World>({
   actions: {
     Apply: (world, { g }: { readonly g: number }) => apply(world, g),
     Begin: async ({ store, memory }) => {
-      // A second call would wait for the commit in progress, and begin by itself afterwards.
+      // A second call would wait for the commit in progress, and then start outside the model's
+      // control.
       if (memory.held !== undefined) return false;
       store.commit().catch(() => undefined);
       await setImmediate();

@@ -1,6 +1,7 @@
 /**
- * Binding of src/protocol/logRepair.ts to specs/repair/LogRepair.tla. The code decides which copies are accepted and
- * when they are written; disks and restarts are the environment. The view is total.
+ * Binds src/protocol/logRepair.ts to specs/repair/LogRepair.tla. The code decides which copies of a
+ * record are accepted and when they are written, and the binding simulates disks and restarts. The
+ * view covers every variable of the spec.
  */
 import { crc32 } from 'node:zlib';
 import { defineBinding } from '../../conformance/binding/binding.ts';
@@ -28,7 +29,7 @@ interface World {
 const [none, garbage] = ['none', 'garbage'];
 const copyOf = (body: string): Copy<string> => ({ body, sum: crc32(body) });
 
-/** As a start reads the log. */
+/** Returns the repair state that a replica derives from its log at startup. */
 function started({ written, stored }: Pick<Member, 'written' | 'stored'>): State<string> {
   const damaged = written.flatMap((value, i) =>
     stored[i] === garbage ? [[i + 1, [crc32(value)]] as const] : [],
@@ -60,7 +61,10 @@ function changed(world: World, r: string, change: Partial<Member>): World {
 const each = <T>({ members }: World, of: (member: Member) => T): ByReplica<T> =>
   Object.fromEntries(Object.entries(members).map(([r, member]) => [r, of(member)]));
 
-/** Which records are damaged is taken from the code's state, so that it is compared too. */
+/**
+ * The view takes the set of damaged records from the code's state, so that replay compares that set
+ * too.
+ */
 const storedIn = ({ stored, repair }: Member): readonly string[] =>
   stored.map((value, i) => {
     if (repair.damaged.has(i + 1)) return garbage;

@@ -1,6 +1,6 @@
 /**
- * Binds specs/membership/Membership.tla to src/protocol/membership: every action of
- * the spec, by name, as what the code does in the spec's environment.
+ * Binds src/protocol/membership to specs/membership/Membership.tla. Each action of the spec calls
+ * the corresponding code, in a simulated environment.
  */
 import { defineBinding } from '../../conformance/binding/binding.ts';
 import type { TlaValue } from '../../conformance/value/value.ts';
@@ -20,7 +20,10 @@ type Args = Readonly<Record<string, TlaValue>>;
 
 const replica = (args: Args): string => args['r'] as string;
 
-/** An action that one message triggers; which one is a choice. */
+/**
+ * Adapts a message handler to an action. Replay passes the message to deliver as the action's
+ * choice.
+ */
 function receives<T extends Message['type']>(
   act: (state: State, args: { message: Message & { type: T }; nowMs: number }) => Step | undefined,
 ) {
@@ -45,7 +48,7 @@ function reconfigure(world: World, args: Args): World | undefined {
   );
 }
 
-/** A call is taken once there. */
+/** Each call is submitted only once in this spec, so the deduplication table is empty. */
 const known = { slotOf: () => undefined, forgotten: 0 };
 
 function put(world: World, args: Args): World | undefined {
@@ -80,8 +83,8 @@ function withStored(world: World, r: string, kept: number): World {
 }
 
 /**
- * The service knows how far each member of the epoch has kept its log; and what is dropped, the
- * items hold.
+ * In production, the replica service tracks each member's durable commit index, and the item store
+ * covers the slots that are dropped. The binding models both.
  */
 function truncated(world: World, args: Args, through: unknown): World | undefined {
   const r = replica(args);
@@ -93,7 +96,10 @@ function truncated(world: World, args: Args, through: unknown): World | undefine
   return next && withStored(next, r, Math.max(n, at(world.stored, r)));
 }
 
-/** What q gives of its log, up to slot n, and its items, which r's storage makes durable. */
+/**
+ * Replica `r` copies the log of `q` up to slot `last`, along with its items, which the storage of
+ * `r` makes durable.
+ */
 function copied(world: World, args: Args, last: unknown): World | undefined {
   const [r, q, n] = [replica(args), args['q'] as string, last as number];
   if (world.alive[q] !== true || !world.model.keeping.has(q)) return undefined;

@@ -1,8 +1,10 @@
 /**
- * Binding of src/protocol/partitionAdmission.ts to specs/admission/PartitionAdmission.tla: one code
- * record per node, a network that keeps the last charge on its way to each follower, and a client
- * that meters what it was admitted. The view is total. What must hold: the network and the meters
- * learn only from the code's outputs, never from its state.
+ * Binds src/protocol/partitionAdmission.ts to specs/admission/PartitionAdmission.tla. The system
+ * contains the code's state for each node, a network that holds the latest charge in flight to each
+ * follower, and meters of the admitted load. The view covers every variable of the spec.
+ *
+ * Invariant: The network and the meters are updated only from the code's outputs, never from its
+ * state.
  */
 import { defineBinding } from '../../conformance/binding/binding.ts';
 import type { TlaValue } from '../../conformance/value/value.ts';
@@ -32,7 +34,7 @@ type Constants = Record<string, TlaValue>;
 type Args = Record<string, TlaValue>;
 type ByName<T> = Readonly<Record<string, T>>;
 
-/** What the constants fix for a whole run. */
+/** The configuration derived from the spec's constants, which is fixed for a whole run. */
 interface Fixed {
   readonly nodes: readonly string[];
   readonly partitions: readonly string[];
@@ -59,14 +61,17 @@ function mapOf<T>(names: readonly string[], f: (name: string) => T): Record<stri
 
 function get<T>(map: ByName<T>, name: string): T {
   const value = map[name];
-  if (value === undefined) throw new Error(`nothing is known of ${name}`);
+  if (value === undefined) throw new Error(`no entry for ${name}`);
   return value;
 }
 
 const namesOf = (value: TlaValue | undefined): string[] =>
   [...(value as ReadonlySet<string>)].sort();
 
-/** The other member of each pair in a placement (Led, Followed) that holds `name`. */
+/**
+ * Returns the other member of each pair that contains `name`, in a placement constant (Led or
+ * Followed).
+ */
 const partners = (pairs: TlaValue | undefined, name: string): string[] =>
   [...(pairs as ReadonlySet<ReadonlySet<string>>)]
     .filter((pair) => pair.has(name))
@@ -120,7 +125,10 @@ function fixedOf(constants: Constants): Fixed {
 const leaderOf = ({ fixed }: System, p: string): string => get(fixed.leader, p);
 const setupOf = ({ fixed }: System, n: string): Setup => get(fixed.setups, n);
 
-/** Node n took `step`: the network keeps the newest charge, the client counts what was admitted. */
+/**
+ * Applies a step of node `n`. The network keeps the newest charge, and the meters count an admitted
+ * request.
+ */
 function took(system: System, n: string, step: Step | undefined, request?: Request) {
   if (!step) return undefined;
   let { charges, sharedLoad, cappedLoad } = system;
@@ -161,7 +169,7 @@ function chargeFollower(system: System, p: string, m: string): System | undefine
   return next && { ...next, charges: { ...next.charges, [p]: others } };
 }
 
-/** The two halves of Collect: the follower reports, and the leader takes the report. */
+/** Runs both halves of Collect: the follower sends its report, and the leader receives it. */
 function collectReport(system: System, p: string, m: string): System | undefined {
   const sent = report(get(system.nodes, m), { partition: p, term }, setupOf(system, m));
   if (!sent) return undefined;
@@ -192,7 +200,7 @@ function passTime(system: System): System | undefined {
 }
 
 type Buckets = ByName<ByName<number>>;
-/** A bucket that the model does not have (no such kind in it) is full and stays so. */
+/** The bucket of a request kind that the model omits is full, and stays full. */
 const tokensOf = (model: ByName<number> | undefined, full: Tokens): Tokens => ({
   ...full,
   ...model,

@@ -1,6 +1,7 @@
 /**
- * Binding of src/protocol/placement.ts to specs/placement/Placement.tla: the record of a table with one
- * part, and the disks that its groups may stand on. The view is total.
+ * Binds src/protocol/placement.ts to specs/placement/Placement.tla. The world contains the record
+ * of a table with one key range, and the disks on which its groups can be placed. The view covers
+ * every variable of the spec.
  */
 import { defineBinding } from '../../conformance/binding/binding.ts';
 import type { TlaValue } from '../../conformance/value/value.ts';
@@ -43,7 +44,7 @@ function withRecord(world: World, record: State | undefined): World | undefined 
 }
 
 function reserve(world: World, n: number, members: readonly string[]): World | undefined {
-  // Numbers are counted up for all tables.
+  // Group numbers come from one counter that all tables share.
   if (n !== world.record.groups.length + 1) return undefined;
   const group = { from: part, number: n, members };
   return withRecord(world, placement.reserve(world.record, group));
@@ -58,7 +59,7 @@ function bear(world: World, { d, n }: OfDisk): World | undefined {
   return { ...world, disks: { ...world.disks, [d]: disk }, replicas };
 }
 
-/** Whoever deletes asks for it. */
+/** The process that deletes a group asks each of its remaining members to drop its replica. */
 function drop(world: World, { d, n }: OfDisk): World | undefined {
   const { phase = '', members = [] } = groupOf(world, n) ?? {};
   const disk = placement.drop(world.disks[d]!, { number: n });

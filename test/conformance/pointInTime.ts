@@ -1,6 +1,6 @@
 /**
- * Binding of specs/backup/PointInTime.tla to the code that restores tables: TableHistory, reading a real
- * archive of segments, manifests and snapshots. The other actions are its environment.
+ * Binds specs/backup/PointInTime.tla to TableHistory, the code that restores tables, which reads a
+ * real archive of segments, manifests and snapshots. The binding simulates the other actions.
  */
 import { defineRunningBinding } from '../../conformance/binding/runningBinding.ts';
 import { isLost, TableHistory } from '../../src/services/backup/tableHistory.ts';
@@ -18,11 +18,14 @@ interface Asked {
 }
 
 interface World {
+  /** The key hashes, which the spec calls places. */
   readonly places: readonly number[];
   readonly writesMax: number;
   readonly latest: number;
   now: number;
-  /** By the place at which each group begins, which is also its number. */
+  /**
+   * Each group's log, by the key hash at which its range starts, which is also its group number.
+   */
   readonly logs: Map<number, readonly Entry[]>;
   readonly uploads: Upload[];
   point: Asked | undefined;
@@ -68,7 +71,7 @@ async function restore(world: World): Promise<boolean> {
       restored[placeOf(key) - 1]!.add({ group, item });
     }
   } catch (error) {
-    // A job tries again after any error but a loss.
+    // A restore job retries after any error except data loss.
     if (!isLost(error)) return false;
     asked.status = 'refused';
     return true;

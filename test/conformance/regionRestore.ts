@@ -1,4 +1,4 @@
-/** Binding of src/protocol/regionRestore.ts to specs/backup/RegionRestore.tla. */
+/** Binds src/protocol/regionRestore.ts to specs/backup/RegionRestore.tla. */
 import { defineBinding } from '../../conformance/binding/binding.ts';
 import { observe, publish } from '../../src/protocol/regionRestore.ts';
 import type { Slots } from '../../src/protocol/regionRestore.ts';
@@ -13,7 +13,10 @@ function passesOf({ observed, marker: { previous } }: World): readonly Slots[] {
   return [...observed.map(({ slots }) => slots), observed.at(-1)!.reach];
 }
 
-/** The order in which a pass read its groups does not matter, and would multiply the states. */
+/**
+ * The order in which a pass read its groups does not matter, and would multiply the states if it
+ * were part of the key.
+ */
 const sorted = (slots: Slots): Slots => new Map([...slots].sort(([a], [b]) => a - b));
 
 export const regionRestoreBinding = defineBinding<World>({

@@ -1,6 +1,7 @@
 /**
- * Binding of src/protocol/repair.ts to specs/repair/Repair.tla: one group as its healer sees it, and
- * what its copies are. The view is total.
+ * Binds src/protocol/repair.ts to specs/repair/Repair.tla. The world contains one group as the
+ * control plane sees it, and the actual condition of its replicas. The view covers every variable
+ * of the spec.
  */
 import { defineBinding } from '../../conformance/binding/binding.ts';
 import type { TlaValue } from '../../conformance/value/value.ts';

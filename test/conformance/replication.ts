@@ -1,6 +1,6 @@
 /**
- * Binds specs/replication/Replication.tla to src/protocol/replication: every
- * action of the spec, by name, as what the code does in the spec's environment.
+ * Binds src/protocol/replication to specs/replication/Replication.tla. Each action of the spec
+ * calls the corresponding code, in a simulated environment.
  */
 import { defineBinding } from '../../conformance/binding/binding.ts';
 import * as append from '../../src/protocol/replication/append.ts';
@@ -28,7 +28,10 @@ function call(args: Args): string {
   return args['c'] as string;
 }
 
-/** An action that one message triggers; which one is a choice. */
+/**
+ * Adapts a message handler to an action. Replay passes the message to deliver as the action's
+ * choice.
+ */
 function receives<T extends Message['type']>(
   act: (state: State, args: { message: Message & { type: T }; nowMs: number }) => Step | undefined,
 ) {
@@ -42,13 +45,19 @@ function messages(type: Message['type']) {
   return (world: World, args: Args) => deliverable(world, replica(args), type);
 }
 
-/** The client's side of a call: it must have been made, and be of this kind. */
+/**
+ * Whether call `c` is of one of these kinds and can reach a replica, because it was just invoked or
+ * a delayed copy is in flight.
+ */
 function asked(world: World, c: string, kinds: readonly string[]): boolean {
   const { status, late } = callOf(world, c);
   return (status === 'invoked' || late) && kinds.includes(world.model.ops[c]?.kind ?? '');
 }
 
-/** A copy of a request that waits there already is joined to it: src/services does so. */
+/**
+ * Whether a write reaches the protocol code. A duplicate of a request that is already waiting at
+ * the replica does not, because src/services attaches it to the original.
+ */
 function arrives(world: World, args: Args): boolean {
   const c = call(args);
   if (!asked(world, c, ['put', 'cas', 'delete'])) return false;

@@ -1,6 +1,8 @@
 /**
- * Binding of src/protocol/routing.ts to specs/routing/Routing.tla: the groups of one table, instances of
- * the metadata service, and routers. The view is total: of each place the group and the generation.
+ * Binds src/protocol/routing.ts to specs/routing/Routing.tla. The world contains the groups of one
+ * table, the instances of the metadata service, and the routers. The view covers every variable of
+ * the spec, and shows a routing table as the group and generation of each key hash (a "place" in
+ * the spec).
  */
 import { defineBinding } from '../../conformance/binding/binding.ts';
 import type { TlaValue } from '../../conformance/value/value.ts';
@@ -59,7 +61,7 @@ const ownerValue = ({ from, until, group, generation }: Owner, bounds: World['bo
   until: until === null ? endOf(bounds) : Number(until),
 });
 
-/** Neighbours that are of one group stand together. */
+/** Merges adjacent key hashes with the same group and generation into one range. */
 function readOwners(routes: readonly RouteValue[], bounds: World['bounds']): Owners {
   const owners: OwnerValue[] = [];
   for (const [i, { group, generation }] of routes.entries()) {

@@ -1,6 +1,7 @@
 /**
- * Binding of src/protocol/scrub.ts to specs/scrub/Scrub.tla: one scrubber, and a record per replica
- * whose copy and log are the world's (scrub/group.ts). The view is total.
+ * Binds src/protocol/scrub.ts to specs/scrub/Scrub.tla. The code runs one scrubber and each
+ * replica's part of a scrub, and scrub/group.ts simulates the log and the replicas' data. The view
+ * covers every variable of the spec.
  */
 import { defineBinding } from '../../conformance/binding/binding.ts';
 import type { TlaValue } from '../../conformance/value/value.ts';
@@ -29,7 +30,7 @@ function perReplica<T>(bounds: Bounds, of: (r: string) => T): Record<string, T> 
   return Object.fromEntries(bounds.replicas.map((r) => [r, of(r)]));
 }
 
-/** Replica r took a step; the scrubber hears its report. */
+/** Applies a step of replica `r`, and delivers any report to the scrubber. */
 function replicaTook(world: World, r: string, step: Step<Replica> | undefined): World | undefined {
   if (step === undefined) return undefined;
   const replicas = { ...world.replicas, [r]: step.state };
@@ -40,7 +41,7 @@ function replicaTook(world: World, r: string, step: Step<Replica> | undefined): 
   return { ...world, replicas, scrubber: { ...world.scrubber, reports } };
 }
 
-/** The scrubber took a step; every replica learns of a marker. */
+/** Applies a step of the scrubber, and delivers any marker to every replica. */
 function scrubberTook(world: World, step: Step<Scrubber> | undefined): World | undefined {
   if (step === undefined) return undefined;
   const marked = step.outputs.find((output) => output.kind === 'mark');

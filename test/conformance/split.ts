@@ -1,6 +1,7 @@
 /**
- * Binding of src/protocol/split.ts to specs/split/Split.tla: what a group says of itself in its log, and
- * what others make of it. The view is total.
+ * Binds src/protocol/split.ts to specs/split/Split.tla. The code maintains the key range that a
+ * group records in its log, and what routers learn from it. The view covers every variable of the
+ * spec.
  */
 import { defineBinding } from '../../conformance/binding/binding.ts';
 import type { TlaValue } from '../../conformance/value/value.ts';
@@ -21,11 +22,14 @@ type OfPlace = { readonly p: number };
 const parent = 'parent';
 const textsOf = (all: TlaValue | undefined): string[] => [...(all as ReadonlySet<string>)].sort();
 
-/** Places as the spec counts them, and as keys have them: the first one begins before all. */
+/**
+ * The spec numbers key hashes ("places") from 1, whereas the code uses strings. The first is the
+ * empty string, which sorts before all others.
+ */
 const placeOf = (place: number): string => (place === 1 ? '' : String(place));
 const numberOf = (place: string): number => (place === '' ? 1 : Number(place));
 
-/** The spec names children, the code numbers them; the parent is 0. */
+/** The spec names the children with letters, whereas the code numbers them. The parent is 0. */
 const groupOf = (name: string): number =>
   name === parent ? 0 : name.charCodeAt(0) - 'a'.charCodeAt(0) + 1;
 const nameOf = (group: number): string =>
@@ -82,7 +86,7 @@ function byName<T>(all: Readonly<Record<number, T>>, view: (one: T) => TlaValue)
   return Object.fromEntries(Object.entries(all).map(([c, one]) => [nameOf(Number(c)), view(one)]));
 }
 
-/** `asked`: the members of the parent when its leader was asked. */
+/** `requestedMembers` are the parent's members at the time when the split was requested. */
 function splitBy(world: World, c: string, asked: Members, constants: Constants): World | undefined {
   const { log, members } = world;
   const at = placeOf((constants.SplitAt as Readonly<Record<string, number>>)[c]!);

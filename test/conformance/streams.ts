@@ -1,4 +1,7 @@
-/** Binding of src/protocol/streams.ts to specs/streams/Streams.tla: a reader goes by the shards of the code. */
+/**
+ * Binds src/protocol/streams.ts to specs/streams/Streams.tla. A simulated reader follows the shards
+ * that the code reports.
+ */
 import { defineBinding } from '../../conformance/binding/binding.ts';
 import { init } from '../../src/protocol/streams.ts';
 import { contentKey } from './contentKey.ts';

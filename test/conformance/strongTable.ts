@@ -1,4 +1,4 @@
-/** Binding of src/protocol/strongTable.ts to specs/global/StrongTable.tla. */
+/** Binds src/protocol/strongTable.ts to specs/global/StrongTable.tla. */
 import { defineBinding } from '../../conformance/binding/binding.ts';
 import { accept, init, latest, learn, promise, propose } from '../../src/protocol/strongTable.ts';
 import type { State, Vote } from '../../src/protocol/strongTable.ts';
@@ -11,7 +11,7 @@ interface Answer {
 }
 
 interface World {
-  /** The first is region 1. */
+  /** The state of each region. Index 0 is region 1. */
   readonly regions: readonly State<number>[];
   readonly promises: readonly (Answer & { readonly vote: Vote<number> })[];
   readonly proposals: readonly Vote<number>[];

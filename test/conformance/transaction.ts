@@ -1,6 +1,6 @@
 /**
- * Binding of src/protocol/transaction.ts to specs/transaction/Transaction.tla. All coordinators read the
- * same time from their clocks, so that their names alone order their stamps.
+ * Binds src/protocol/transaction.ts to specs/transaction/Transaction.tla. All coordinators read the
+ * same time from their clocks, so their timestamps are ordered by name alone.
  */
 import { defineBinding } from '../../conformance/binding/binding.ts';
 import * as transaction from '../../src/protocol/transaction.ts';

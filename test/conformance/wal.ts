@@ -1,6 +1,7 @@
 /**
- * Binding of src/protocol/wal.ts to specs/wal/Wal.tla: the code's log on a disk with a page cache
- * (wal/disk.ts) that crashes and is damaged (wal/environment.ts). The view is total.
+ * Binds src/protocol/wal.ts to specs/wal/Wal.tla. The code's log runs on a simulated disk with a
+ * page cache (wal/disk.ts), which can crash and be corrupted (wal/environment.ts). The view covers
+ * every variable of the spec.
  */
 import { defineBinding } from '../../conformance/binding/binding.ts';
 import type { TlaValue } from '../../conformance/value/value.ts';
@@ -46,13 +47,13 @@ const segmentsOf = ({ positionMax, segmentSize }: Bounds): number[] =>
 
 const good = { body: 'right', sum: 'right' } as const;
 
-/** The log took a step; disk and archive do what it put out. */
+/** Applies a step of the log, and performs its outputs on the disk and the archive. */
 function took(world: World, step: Step | undefined): World | undefined {
   if (step === undefined) return undefined;
   return step.outputs.reduce(perform, { ...world, log: step.state });
 }
 
-/** The checksum of the first waiting entry, computed now. */
+/** Recomputes the checksum of the first pending entry. */
 const sumNow = ({ log }: World): unknown => log.pending[0]?.body;
 
 interface ModelState {
