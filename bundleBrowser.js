@@ -23,7 +23,7 @@ async function bundle(entry, name, file) {
     output: { format: 'iife', name: `bisim_${name}`, minify: true, comments: false },
   });
   const [{ code, moduleIds }] = result.output;
-  // Pages are passed on without the package, so each script carries its own licences.
+  // Generated pages are shared without the package, so each script includes its own licences.
   const licences = licenceText(moduleIds).replaceAll('*/', '* /');
   mkdirSync(output, { recursive: true });
   const temporary = `${file}.${process.pid}`;

@@ -9,7 +9,7 @@ const noOpSpread = {
 const fromWorld = 'A simulated world has its own: take it from src/world, or as an argument.';
 const worldModules = ['child_process', 'dgram', 'http', 'https', 'net', 'timers', 'tls'];
 
-/** The sources of time, randomness, network and processes, which a seed has to repeat. */
+/** Bans direct use of time, randomness, the network and processes, so a seed reproduces a run. */
 const worldly = (modules) => ({
   'no-restricted-globals': [
     'error',
@@ -46,7 +46,7 @@ const worldly = (modules) => ({
   ],
 });
 
-/** They start and watch real processes, or bring over HTTP what a simulated world calls as a function. */
+/** Exempt files: they manage real processes, or use HTTP where the simulator calls a function. */
 const outsideOfWorld = [
   'src/services/local/**',
   'src/services/gameday/{endpointCalls,machines,ownDisks}.ts',
@@ -87,7 +87,7 @@ export default tseslint.config(
     rules: { 'no-restricted-syntax': ['error', noOpSpread] },
   },
   {
-    // The toolkit is compiled with the DOM's types, under which these would pass for local variables.
+    // The toolkit is compiled with DOM types, so these globals could hide an undeclared variable.
     files: ['conformance/**/*.{ts,tsx}'],
     rules: {
       'no-restricted-globals': [
@@ -103,10 +103,10 @@ export default tseslint.config(
     files: ofStore,
     ignores: [
       ...outsideOfWorld,
-      // Commands of operators, on folders that they name.
+      // Operator commands, which work on directories that the operator names.
       'src/services/backup/{backup,filledNode,parts,restore}.ts',
       'src/services/{deployment/survey,gameday/ground,region/regionConfig}.ts',
-      // The real ones of what a simulated world has in memory.
+      // The on-disk implementations of stores that the simulator keeps in memory.
       'src/storage/{archive/directoryStore,buckets/directoryBuckets,items/scratchEngine}.ts',
     ],
     rules: worldly([...worldModules, 'fs', 'fs/promises']),

@@ -1,9 +1,9 @@
-// The closing line of CI, from vitest's JSON report. A file that failed without a
-// failed test of its own (its import or a hook broke) counts as one failure, and so
-// does a report that is absent, unreadable or holds no test at all.
+// Prints CI's final summary line from Vitest's JSON report. A file that failed without a
+// failed test (because its import or a hook threw) counts as one failure, and so does a
+// report that is missing, unreadable or contains no tests.
 import { readFileSync } from 'node:fs';
 
-/** Counts of one report; `problem` says why a report counts as a failure as a whole. */
+/** Counts the tests in a report. If the whole report counts as a failure, `problem` says why. */
 export function tally(text) {
   let report;
   try {
@@ -26,7 +26,7 @@ export function tally(text) {
   return { passed, failed: failed + (problem ? 1 : 0), skipped, problem };
 }
 
-/** The line itself; skipped tests are named only where there are some. */
+/** Formats the summary line, which mentions skipped tests only if there are any. */
 export function closingLine({ passed, failed, skipped }) {
   const line = `${passed} passed, ${failed} failed`;
   return skipped > 0 ? `${line}, ${skipped} skipped` : line;

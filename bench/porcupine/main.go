@@ -39,7 +39,7 @@ const (
 	appendTo
 )
 
-// An operation on integers: values are ids.
+// An operation whose values are interned as integer IDs.
 type intInput struct {
 	op       uint8
 	key      int
@@ -236,12 +236,13 @@ func usage() (cpu float64, peakMb float64) {
 	return spent.Seconds() * 1000, float64(u.Maxrss) / 1024
 }
 
-// The peak is of one file, not of those before it; where there is no /proc it is of all so far.
+// forgetPeak resets the peak memory, so that each file is measured alone. Without /proc, the peak
+// also covers all earlier files.
 func forgetPeak() {
 	_ = os.WriteFile("/proc/self/clear_refs", []byte("5"), 0)
 }
 
-// CPU time: the machine may be busy with other things.
+// since measures CPU time instead of wall time, because the machine may be busy with other work.
 func since(begin float64) float64 {
 	now, _ := usage()
 	return now - begin

@@ -1,7 +1,8 @@
 /**
- * What the first released version (8fc4b4c) made and recorded is read by today's: the project that its
- * `bisim init` wrote, with its binding as it was, recordings of two processes, and a saved graph. The
- * project's own suite is beside this file, and runs with the other tests.
+ * Checks that the current version still reads the artifacts of the first release (8fc4b4c): the
+ * project that its `bisim init` generated, with the original binding, recordings of two processes,
+ * and a saved graph. The generated project's own suite is next to this file, and runs with the
+ * other tests.
  */
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -21,7 +22,7 @@ const hasJava = await findJava().then(
   () => false,
 );
 
-it.skipIf(!hasJava)('validates recordings of then with the binding of then', async () => {
+it.skipIf(!hasJava)('validates old recordings with the old binding', async () => {
   const runs = ['runs/server.ndjson', 'runs/ann.ndjson'];
   const args = [cli, 'validate', 'test/lockBinding.ts', ...runs, '--merge', '--no-cache', '--json'];
   const { stdout } = await promisify(execFile)(process.execPath, args, {
@@ -30,13 +31,13 @@ it.skipIf(!hasJava)('validates recordings of then with the binding of then', asy
   expect(JSON.parse(stdout)).toMatchObject({ verdict: 'ok', events: 3 });
 });
 
-it('reads a graph that was saved then', () => {
+it('reads a graph saved by the first release', () => {
   const path = join(here, 'graph/MCScrub-Flip.graph');
   const { nodeCount, edgeCount } = decodeGraph(readRecording(path, readFileSync(path)).graph);
   expect([nodeCount, edgeCount]).toEqual([10_698, 40_652]);
 });
 
-// Release 8e5fea97 saved these for a version of the project's lock that serves its line backwards.
+// Release 8e5fea97 saved these for a version of the project's lock that serves its queue backwards.
 describe('saved failures and scenarios', () => {
   const project = join(here, 'project');
   function scenarioIn(name: string) {
@@ -54,7 +55,7 @@ describe('saved failures and scenarios', () => {
     });
   });
 
-  it('opens a scenario whose steps leave the states to the spec', () => {
+  it('opens a scenario whose steps have no stored states', () => {
     const { model, steps, watches } = scenarioIn('burst.scenario.json');
     expect([model.constants, watches]).toEqual([{ BucketCap: '4' }, ['bucket', 'spent']]);
     expect(unpackSteps(steps)[1]).toEqual({ action: 'Ask', args: [{ name: 'r', value: '"r1"' }] });

@@ -1,7 +1,8 @@
 /**
- * Loaded before the S3 server of the tests. That server answers a put before its bytes are in their
- * file, and lets two puts of one name write the same file at once; the service answers what is
- * stored, and stores it whole. Here one put at a time is written aside, then takes its name.
+ * Patches s3rver, the S3 server that the tests use, to make puts atomic as they are in Amazon S3.
+ * Unpatched, it acknowledges a put before the bytes reach the file, and lets two puts of one key
+ * write the same file concurrently. The patch runs one put at a time, writing a temporary file and
+ * then renaming it.
  */
 import { createHash } from 'node:crypto';
 import { mkdir, rename, writeFile } from 'node:fs/promises';
@@ -11,7 +12,7 @@ import Store from 's3rver/lib/stores/filesystem.js';
 
 let before = Promise.resolve();
 
-/** When what was asked before has ended. */
+/** Runs `work` after all previously queued operations have finished. */
 function alone(work) {
   const mine = before.then(work);
   before = mine.catch(() => undefined);
@@ -32,7 +33,7 @@ Store.prototype.putObject = async function putWhole({ bucket, key, content, meta
   });
 };
 
-// What else reads or removes the files of an object would find some of them half written.
+// Reads and deletes are queued too, or they could see an object whose files are partly written.
 for (const name of ['getObject', 'listObjects', 'deleteObject']) {
   const { [name]: method } = Store.prototype;
   Store.prototype[name] = function alsoAlone(...asked) {

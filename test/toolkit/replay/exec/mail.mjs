@@ -1,4 +1,4 @@
-// An adapter for Mail.tla. Its arguments name the faults that it has. It appends its process ID to
+// An adapter for Mail.tla. Its arguments name the faults to inject. It appends its process ID to
 // `pids` and every request to `requests`, in the current directory.
 import { spawn } from 'node:child_process';
 import { appendFileSync, existsSync, writeFileSync, writeSync } from 'node:fs';
