@@ -1,4 +1,7 @@
-/** What the shards of a replay add up to: a pass only where something ran, and where bad cases failed. */
+/**
+ * Tests how the results of replay shards are merged. A replay passes only if some paths ran and all
+ * known-bad cases were rejected.
+ */
 import { describe, expect, it } from 'vitest';
 import { mergeResults } from '../../../conformance/replay/replay.ts';
 import { replaySettings, type ShardResult } from '../../../conformance/replay/shards/shard.ts';
@@ -17,29 +20,29 @@ function verdictOf(...answers: readonly ShardResult[]) {
 }
 
 describe('the verdict of a replay', () => {
-  it('is ok where paths ran and every known-bad case was rejected', () => {
+  it('is ok if paths ran and every known-bad case was rejected', () => {
     expect(verdictOf(passed, passed)).toEqual({ verdict: 'ok', reason: null, kinds: [] });
   });
 
-  it('is a violation where a known-bad case was accepted by any shard', () => {
+  it('is a violation if any shard accepted a known-bad case', () => {
     const blind = { ...passed, knownBad: [{ ...passed.knownBad![0]!, rejected: false }] };
     const { verdict, reason } = verdictOf(passed, blind);
     expect(verdict).toBe('violation');
     expect(reason).toBe('self-test failed: the checker accepted a corrupted tour');
   });
 
-  it('is a violation where no known-bad case was run', () => {
+  it('is a violation if no known-bad case was run', () => {
     const { verdict, reason } = verdictOf({ ...passed, knownBad: [] });
     expect(verdict).toBe('violation');
     expect(reason).toContain('no known-bad case');
   });
 
-  it('is a violation where failures were counted and none was kept', () => {
+  it('is a violation if failures were counted but none was retained', () => {
     const counted = { ...passed, verdict: 'violation', failureCount: 2, knownBad: [] } as const;
     expect(verdictOf(passed, counted).verdict).toBe('violation');
   });
 
-  it('is a violation where nothing ran, and unknown where a limit came first', () => {
+  it('is a violation if nothing ran, and unknown if a limit was reached first', () => {
     const none = { ...passed, paths: 0, steps: 0, knownBad: [] };
     expect(verdictOf(none, none)).toMatchObject({ verdict: 'violation', kinds: ['empty'] });
     expect(verdictOf(passed, none).verdict).toBe('ok');

@@ -1,6 +1,6 @@
 /**
- * A toy protocol and its right code, for tests that plant one bug at a time. Two acceptors vote in
- * ballots; a proposal is a message, which Vote picks. Written twice: as model and as code.
+ * A toy protocol, written both as a model and as correct code, for tests that seed one bug at a
+ * time. Two acceptors vote in ballots. A proposal is a message, which the Vote action picks.
  */
 import { graphOf, labelsOf, type Model } from '../../../bench/modelGraph.ts';
 import { defineBinding } from '../../../conformance/binding/binding.ts';
@@ -14,7 +14,7 @@ export type Proposal = {
   readonly bal: number;
 };
 
-/** The code's shape: a record an acceptor, where the model has a function a variable. */
+/** The code has one record per acceptor, whereas the model has one function per variable. */
 export interface Acceptor {
   readonly promised: number;
   readonly votes: readonly number[];

@@ -1,6 +1,6 @@
 /**
- * The HTML report in a real browser: every section clicked through, no request, no message on the
- * console, nothing injected. A screenshot stays in reports/report.png.
+ * Tests the HTML report in a real browser. Clicking through every section must cause no network
+ * request, console message or script injection. A screenshot is saved to reports/report.png.
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -27,7 +27,7 @@ const sections = [
 ];
 
 describe.skipIf(executablePath === undefined)(
-  `the report in a browser (else: ${noBrowser})`,
+  `the report in a browser (skipped if ${noBrowser})`,
   () => {
     const folder = mkdtempSync(join(tmpdir(), 'bisim-browser-'));
     let browser: Browser;
@@ -58,7 +58,7 @@ describe.skipIf(executablePath === undefined)(
       return page;
     }
 
-    it('shows each section, reached from the bar', async () => {
+    it('shows each section when its link in the navigation bar is clicked', async () => {
       const page = await opened(fullOutcome());
       for (const id of sections) {
         await page.locator(`nav a[href="#${id}"]`).click();
@@ -105,7 +105,7 @@ describe.skipIf(executablePath === undefined)(
       await page.close();
     });
 
-    it('draws the small graph, opens its states, and lights up an action', async () => {
+    it('draws a small graph, opens its states, and highlights an action', async () => {
       const page = await opened(fullOutcome());
       const graph = page.locator('.stategraph').first();
       expect(await graph.locator('svg.graph').isVisible()).toBe(true);
@@ -143,7 +143,7 @@ describe.skipIf(executablePath === undefined)(
       await page.close();
     });
 
-    it('fits a phone, and is read without scripts', async () => {
+    it('fits a phone screen, and is readable without JavaScript', async () => {
       const page = await opened(fullOutcome(), 360);
       expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(360);
       await page.close();
@@ -155,7 +155,7 @@ describe.skipIf(executablePath === undefined)(
       await context.close();
     });
 
-    it('holds no element but ours, whatever the texts are', async () => {
+    it('does not turn user-supplied text into elements', async () => {
       const query = `[...new Set([...document.querySelectorAll('*')].map((one) => one.localName))].sort()`;
       const attributes = `[...document.querySelectorAll('*')].flatMap((one) => [...one.attributes].map(({ name }) => name)).filter((name) => /^(on|src$|href$)/.test(name) ).length`;
       const ours = await opened(fullOutcome());

@@ -1,4 +1,4 @@
-/** The machine's own Chromium, which asks nobody anything by itself. */
+/** Launches the locally installed Chromium, with its background network requests disabled. */
 import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { delimiter, join } from 'node:path';

@@ -1,4 +1,4 @@
-/** Counterexamples of real runs of TLC, as people read them. */
+/** Tests the human-readable text of counterexamples from real TLC runs. */
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { readItf, writeItf } from '../../../conformance/graph/traces/itf.ts';
@@ -64,7 +64,7 @@ describe.skipIf(!hasJava)('a counterexample', () => {
     `);
   });
 
-  it('says which process acts and which messages go and come', () => {
+  it('reports the acting process and the sent and received messages of each step', () => {
     const letter = (n: number): string => `[from |-> c1, number |-> ${n}, type |-> "letter"]`;
     expect(shown.steps.map(({ process, sent, received }) => [process, sent, received])).toEqual([
       [undefined, undefined, undefined],
@@ -75,7 +75,7 @@ describe.skipIf(!hasJava)('a counterexample', () => {
     ]);
   });
 
-  it('is the same text after it was written to a file and read back', () => {
+  it('has the same text after a round trip through ITF', () => {
     const { tlc, parameterNames } = invariant;
     const trace = counterexampleTrace(tlc)!;
     const again = readItf(writeItf(trace, { parameterNames }));
@@ -84,7 +84,7 @@ describe.skipIf(!hasJava)('a counterexample', () => {
     expect(behaviourText(shownTrace(again, o))).toBe(behaviourText(shown));
   });
 
-  it('has the arguments that a run with named arguments gives', async () => {
+  it('gets the same arguments as in a TLC run that labels its edges', async () => {
     const cfg = `SPECIFICATION Spec\nINVARIANT SeenOnceInv\n${constants}`;
     const { tlc } = await stateGraph({ ...limits, module, cfg });
     expect(tlc.trace?.[1]?.args).toHaveLength(1);
@@ -94,7 +94,7 @@ describe.skipIf(!hasJava)('a counterexample', () => {
     expect(again.trace?.slice(1)).toEqual(tlc.trace?.slice(1));
   }, 180_000);
 
-  it('is left as it was where a step is none of the spec', async () => {
+  it('leaves a step without arguments if it is not a step of the spec', async () => {
     const { tlc } = invariant;
     const cfg = parseCfg(`SPECIFICATION Spec\n${constants}`);
     const spec = await readBehaviour({ module, cfg });
@@ -113,7 +113,7 @@ describe.skipIf(!hasJava)('a counterexample', () => {
     ]);
   }, 180_000);
 
-  it('shows where a circle begins', async () => {
+  it('shows where a cycle starts', async () => {
     const { tlc, parameterNames } = await named('SPECIFICATION FairSpec\nPROPERTY TakenProp\n');
     expect(behaviourText(shownBehaviour(tlc, { parameterNames }))).toMatchInlineSnapshot(`
       "A temporal property does not hold: Temporal properties were violated.
@@ -132,7 +132,7 @@ describe.skipIf(!hasJava)('a counterexample', () => {
     expect(counterexampleTrace(tlc)?.loop).toBe(0);
   }, 180_000);
 
-  it('shows where it stutters', async () => {
+  it('shows where the behaviour stutters', async () => {
     const { tlc, parameterNames } = await named('SPECIFICATION Spec\nPROPERTY TakenProp\n');
     expect(behaviourText(shownBehaviour(tlc, { parameterNames }))).toMatchInlineSnapshot(`
       "A temporal property does not hold: Temporal properties were violated.
@@ -149,7 +149,7 @@ describe.skipIf(!hasJava)('a counterexample', () => {
 describe('the text of a behaviour', () => {
   const state = (n: number): Record<string, string> => ({ x: String(n), set: 'Nat' });
 
-  it('leaves out the middle of a long one, and says so', () => {
+  it('omits the middle of a long behaviour, with a note', () => {
     const trace = Array.from({ length: 1_000 }, (_, n) =>
       n === 0 ? { state: state(n) } : { action: 'Inc', state: state(n) },
     );
@@ -159,13 +159,13 @@ describe('the text of a behaviour', () => {
     expect(text).not.toContain(' = 500 ');
   });
 
-  it('shows a value whole where it is no finite one', () => {
+  it('shows an infinite value in full instead of as a difference', () => {
     const trace = [{ state: state(1) }, { action: 'A', state: { x: '1', set: '[Nat -> Nat]' } }];
     const text = behaviourText(shownBehaviour({ verdict: 'violation', trace }));
     expect(text).toContain('set = [Nat -> Nat] (was Nat)');
   });
 
-  it('says that a step changed nothing', () => {
+  it('notes when a step changed nothing', () => {
     const trace = [{ state: state(1) }, { action: 'Retry', args: ['r1'], state: state(1) }];
     const text = behaviourText(shownBehaviour({ verdict: 'violation', trace }));
     expect(text).toContain('2. Retry(r1)\n      (nothing changes)');

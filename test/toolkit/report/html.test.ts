@@ -1,4 +1,7 @@
-/** The HTML report as text: nothing of a user becomes an element, and its size has a limit. */
+/**
+ * Tests the HTML report as text. User-supplied text must never become an element, and the size of
+ * the report is limited.
+ */
 import { fileURLToPath } from 'node:url';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
@@ -38,7 +41,9 @@ const elements = new Set(
   ).split(' '),
 );
 
-/** What is left of a page once our own elements are taken out. */
+/**
+ * Returns what remains of a page after removing the tags that the report is allowed to generate.
+ */
 function remainder(html: string): string {
   const own = html
     .replace(/^<!doctype html>/, '')
@@ -59,7 +64,7 @@ function remainder(html: string): string {
 }
 
 describe('markup', () => {
-  it('escapes every hole that is no markup', () => {
+  it('escapes every interpolated value that is not markup', () => {
     const text = '<b a="1">\'`&\u0001';
     expect(markup`<i t="${text}">${text}${markup`<u>${1}</u>`}</i>`.text).toBe(
       '<i t="&#60;b a=&#34;1&#34;&#62;&#39;&#96;&#38;\ufffd">&#60;b a=&#34;1&#34;&#62;&#39;&#96;&#38;\ufffd<u>1</u></i>',
@@ -79,7 +84,7 @@ describe('the report', () => {
     expect(html.match(/class="tl-bar [^"]*tl-involved/g)).toHaveLength(3);
   });
 
-  it('says once what many checks were skipped for', async () => {
+  it('shows a skip reason only once when many checks share it', async () => {
     const cases = Array.from({ length: 60 }, (_, at) => {
       return { group: 'a', name: `M${at}`, verdict: 'skipped', message: 'not chosen' } as const;
     });
@@ -88,7 +93,7 @@ describe('the report', () => {
     expect(html).toMatch(/60 checks[^]*not chosen[^]*M59/);
   });
 
-  it('has no element that is not ours, whatever the texts hold', async () => {
+  it('does not turn user-supplied text into elements', async () => {
     await fc.assert(
       fc.asyncProperty(hostile, async (mark) => {
         expect(remainder(await htmlReport(fullOutcome(mark)))).not.toMatch(/[<"]/);
@@ -97,21 +102,21 @@ describe('the report', () => {
     );
   }, 600_000);
 
-  it('would be caught with a planted element', async () => {
+  it('fails the injection check if an element or handler is inserted', async () => {
     const html = await htmlReport(fullOutcome());
     expect(remainder(html)).not.toMatch(/[<"]/);
     expect(remainder(html.replace('</main>', '<img src=x></main>'))).toMatch(/<img/);
     expect(remainder(html.replace('<main>', '<main onclick="x()">'))).toMatch(/onclick/);
   });
 
-  it('allows no network: all comes from the page itself', async () => {
+  it('is self-contained and allows no network access', async () => {
     const html = await htmlReport(fullOutcome());
     expect(html).toMatch(/content="default-src &#39;none&#39;; style-src/);
     // Preact names the XML namespaces, which are never fetched.
     expect(html.replaceAll('http://www.w3.org/', '')).not.toMatch(/https?:\/\/|@import|url\((?!#)/);
   });
 
-  it('keeps to its size, says what is left out, and keeps what tells most', async () => {
+  it('stays within its size limit, notes what it omits, and keeps the most important parts', async () => {
     const outcome = fullOutcome();
     const [one] = outcome.page?.counterexamples ?? [];
     const counterexamples = Array.from({ length: 300 }, () => one!);
@@ -124,7 +129,7 @@ describe('the report', () => {
     expect(Buffer.byteLength(await htmlReport(many))).toBeGreaterThan(1_000_000);
   });
 
-  it('shows the cases of a verb that fills no section', async () => {
+  it('shows the cases of a command that has no section of its own', async () => {
     const { cases, report } = fullOutcome();
     const html = await htmlReport({ exitCode: 1, report, cases, text: '' });
     expect(html).toMatch(/<h1>bisim verify<\/h1>[^]*id="checks"[^]*the code cannot/);
@@ -132,7 +137,7 @@ describe('the report', () => {
 });
 
 describe('the drawing of a state graph', () => {
-  it('has each state and each edge, and sums that agree', () => {
+  it('has every state and edge, and consistent totals', () => {
     fc.assert(
       fc.property(anyGraph, (graph) => {
         const drawn = drawnGraph('any', graph);

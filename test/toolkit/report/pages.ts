@@ -1,4 +1,7 @@
-/** Pages for the tests of the report: one with every section, and one of any texts whatever. */
+/**
+ * Sample pages for the report tests. They fill every section, and can embed an arbitrary string in
+ * all user-supplied text.
+ */
 import { timelineHtml } from '../../../conformance/history/timeline/timelineHtml.tsx';
 import type { HistoryResult } from '../../../conformance/history/linearizability.ts';
 import type { Operation } from '../../../conformance/history/operation.ts';
@@ -8,7 +11,10 @@ import type { ReportPage, ShownBehaviour } from '../../../conformance/report/rep
 const prepared = (rm: string): string => `[type |-> "Prepared", rm |-> ${rm}]`;
 const commit = '[type |-> "Commit"]';
 
-/** Two resource managers prepare, the transaction manager commits, and one aborts all the same. */
+/**
+ * Two resource managers prepare and the transaction manager commits, but one resource manager still
+ * aborts.
+ */
 export function commitGoneWrong(mark = ''): ShownBehaviour {
   const state = (rm: string, tm: string, messages: readonly string[]): Record<string, string> => ({
     rmState: rm + mark,
@@ -62,7 +68,7 @@ export function commitGoneWrong(mark = ''): ShownBehaviour {
   };
 }
 
-/** A read that misses the write before it. */
+/** A history in which a read does not see the preceding write. */
 function staleRead(mark: string): { timeline: string; reason: string; verdict: string } {
   const key = `k${mark}`;
   const ended = { key, status: 'ok' } as const;
@@ -86,7 +92,7 @@ function staleRead(mark: string): { timeline: string; reason: string; verdict: s
   return { timeline, reason, verdict: result.verdict };
 }
 
-/** Every section filled; `mark` stands in every text that comes from a user. */
+/** Returns a page with every section filled. `mark` is appended to every user-supplied text. */
 export function fullPage(mark = ''): ReportPage {
   const node = (id: number): { id: number; initial: boolean; state: Record<string, string> } => ({
     id,

@@ -1,4 +1,4 @@
-/** The closing screen of `bisim verify` for a project with several spec directories. */
+/** Tests the final summary of `bisim verify` for a project with several spec directories. */
 import { expect, it } from 'vitest';
 import { modelRow } from '../../../conformance/model/tables.ts';
 import { verifyPage } from '../../../conformance/report/page.ts';

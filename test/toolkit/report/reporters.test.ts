@@ -1,4 +1,4 @@
-/** The reporters: what each writes, where it goes, and what no text of a user may do in it. */
+/** Tests the reporters: their output, its destination, and the escaping of user-supplied text. */
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -42,7 +42,7 @@ async function printed(
 }
 
 describe('JUnit', () => {
-  it('tells failures, errors and skipped cases apart, with their reasons', () => {
+  it('distinguishes failures, errors and skipped cases, with their reasons', () => {
     const text = junit(fullOutcome());
     expect(text).toContain(
       '<testsuites name="bisim" tests="4" failures="1" errors="1" skipped="1"',
@@ -54,7 +54,7 @@ describe('JUnit', () => {
     expect(text).toContain('file="specs/A.tla" line="12"');
   });
 
-  it('is well-formed XML of our elements alone, whatever the texts hold', () => {
+  it('is well-formed XML with only JUnit elements, for any user-supplied text', () => {
     const known = new Set(['testsuites', 'testsuite', 'testcase', 'failure', 'error', 'skipped']);
     fc.assert(
       fc.property(hostile, (mark) => {
@@ -84,7 +84,7 @@ describe('GitHub annotations', () => {
     );
   });
 
-  it('have paths from the root of the repository, wherever the command ran', () => {
+  it('have paths relative to the repository root, from any working directory', () => {
     const cwd = at('repository/packages/store');
     mkdirSync(cwd, { recursive: true });
     const shown = (environment = {}): string =>
@@ -97,7 +97,7 @@ describe('GitHub annotations', () => {
     expect(shown()).toMatch(/^::error file=packages\/store\/specs\/A\.tla,/);
   });
 
-  it('are one command a line, whatever the texts hold', () => {
+  it('have one workflow command per line, for any user-supplied text', () => {
     const expected = githubAnnotations(fullOutcome()).split('\n').length;
     fc.assert(
       fc.property(hostile, (mark) => {
@@ -109,7 +109,7 @@ describe('GitHub annotations', () => {
     );
   });
 
-  it('leave no text of a user outside a fence or a reference in the summary', () => {
+  it('put all user-supplied text of the summary in a code fence or escape it', () => {
     fc.assert(
       fc.property(hostile, (mark) => {
         const text = githubSummary(fullOutcome(mark));
@@ -127,7 +127,7 @@ describe('warnings about a model that passed', () => {
     cases: [{ group: 'A.tla', name: 'A.cfg', verdict: 'passed', file: 'A.tla', warnings }] as const,
   };
 
-  it('stand in JUnit, in annotations, in the summary and on the page', async () => {
+  it('appear in JUnit, annotations, the summary and the HTML report', async () => {
     expect(junit(outcome)).toContain(`<system-err>warning: ${warnings[0]}\n</system-err>`);
     expect(githubAnnotations(outcome)).toBe(
       `::warning file=A.tla,title=A.tla%3A A.cfg::${warnings[0]}\n`,
@@ -136,7 +136,7 @@ describe('warnings about a model that passed', () => {
     expect(await htmlReport(outcome)).toMatch(/<section id="warnings"[^]*has changed since/);
   });
 
-  it('stand in the text of verify beside the model they are about', () => {
+  it('appear in the text output of verify, with the name of their model', () => {
     const found = {
       schema: 'bisim.verify.1',
       models: [{ name: 'A', verdict: 'ok', actions: [], problems: [], warnings }],
@@ -151,13 +151,13 @@ describe('warnings about a model that passed', () => {
 });
 
 describe('reporters', () => {
-  it('refuse what they do not know before anything runs', () => {
+  it('reject an invalid specification before anything runs', () => {
     expect(() => parseReporter('xml')).toThrow(UsageError);
     expect(() => parseReporter('html=')).toThrow(/is missing a file name/);
     expect(parseReporter('html=a=b')).toEqual({ kind: 'html', file: 'a=b' });
   });
 
-  it('refuse two on stdout, and two into one file', async () => {
+  it('reject two reporters that write to stdout or to the same file', async () => {
     await expect(printed([{ kind: 'json' }, { kind: 'junit' }])).rejects.toThrow(/both print/);
     const file = at('same');
     const twice = printed([
@@ -167,14 +167,14 @@ describe('reporters', () => {
     await expect(twice).rejects.toThrow(/would write/);
   });
 
-  it('print text beside files, making the folders they name', async () => {
+  it('print text in addition to writing files, and create missing folders', async () => {
     const file = at('deep/er/report.html');
     const { code, out } = await printed([{ kind: 'html', file }]);
     expect([code, out]).toEqual([1, 'text\n']);
     expect(readFileSync(file, 'utf8')).toMatch(/^<!doctype html>/);
   });
 
-  it('lose nothing where a file cannot be written, and say so', async () => {
+  it('report a file that cannot be written, and still write the other outputs', async () => {
     writeFileSync(at('file'), '');
     mkdirSync(at('folder'));
     const good = at('good.xml');
@@ -190,7 +190,7 @@ describe('reporters', () => {
     expect(readdirSync(folder).filter((name) => name.endsWith('.part'))).toEqual([]);
   });
 
-  it('end with 3 where the run passed and a file cannot be written', async () => {
+  it('exit with 3 if the run passed but a file cannot be written', async () => {
     writeFileSync(at('plain'), '');
     const sinks = { stdout: { write: () => true }, stderr: { write: () => true } };
     const passed = { ...fullOutcome(), exitCode: 0 };

@@ -1,4 +1,6 @@
-/** What each verb prints with --json is what its published schema says, and nothing beside it. */
+/**
+ * Tests that the --json output of each command matches its published schema, with no extra fields.
+ */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createRecorder } from '../../../conformance/recorder.ts';
 import {
@@ -18,7 +20,7 @@ beforeAll(async () => {
   toy = badInputProject();
   const recorder = createRecorder({ file: `${toy.root}/run.ndjson`, process: 'p' });
   recorder.record('Invoke', { c: 'c1' }, { call: { c1: 'open', c2: 'idle' } });
-  // It says nothing of the call, which the spec changes as well: rejected.
+  // This event omits `call`, which the spec's Apply also changes, so the recording is rejected.
   recorder.record('Apply', { c: 'c1' }, { value: 'c1' });
   recorder.close();
 });
@@ -26,7 +28,10 @@ afterAll(() => toy.remove());
 
 const history = 'it\'s a "dir"/history.jsonl';
 const register = 'specs/MCRegister.tla';
-/** By the schema's name: command lines, with the verdicts that the schemas must cover. */
+/**
+ * Each case is a schema name, a command line and its allowed exit codes. Together they cover the
+ * verdicts of the schemas.
+ */
 const lines: [name: string, args: string[], exitCodes: number[]][] = [
   ['check', ['check', register, '--coverage'], [0]],
   [
@@ -54,7 +59,7 @@ const lines: [name: string, args: string[], exitCodes: number[]][] = [
   ['init', ['init', 'made'], [0]],
   ['doctor', ['doctor', '--offline'], [0, 1, 2]],
   ['fetch', ['fetch'], [0]],
-  // Nobody serves there: it asks until its time is over.
+  // No server listens on this port, so the worker retries until its timeout.
   ['worker', ['worker', '127.0.0.1', '--port', '1', '--workers', '1', '--timeout', '1'], [4]],
   ['error', ['check', 'none.tla'], [2]],
 ];
@@ -72,7 +77,7 @@ for (const [name, args, codes] of lines) {
   });
 }
 
-it('no verb with a schema is missing here, but those that other tests hold to theirs', () => {
+it('covers every command that has a schema, except those that other tests check', () => {
   const elsewhere = ['verify'];
   const tried = [...new Set([...lines.map(([name]) => name), ...elsewhere])];
   expect(tried.sort()).toEqual([...reportingCommands].sort());

@@ -1,4 +1,4 @@
-/** The main job through its reporters: one run writes them all, and each says the same. */
+/** Tests the reporters of `bisim verify`. A single run writes all formats, and they agree. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -13,7 +13,7 @@ beforeAll(() => {
 });
 afterAll(() => toy.remove());
 
-it('writes JSON, JUnit and a page of one run, with the graph and the failing steps', async () => {
+it('writes JSON, JUnit and HTML from one run, with the graph and the failing steps', async () => {
   const files = ['html=out/report.html', 'junit=out/junit.xml'];
   const asked = files.flatMap((file) => ['--reporter', file]);
   const { report, exitCode } = await toy.verify(asked, {

@@ -1,4 +1,7 @@
-/** Adapters that crash, hang or break the protocol: the error says where and why, and no process is left. */
+/**
+ * Tests adapters that crash, hang or violate the protocol. The error must say where and why the
+ * adapter failed, and no process may be left running.
+ */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -24,7 +27,7 @@ describe.skipIf(!hasJava)('an adapter that fails during a path', () => {
     expect(failure!.text).toContain('| the inbox is on fire');
   });
 
-  it('does not keep the command from exiting after its report', async () => {
+  it('does not prevent the command from exiting after the report', async () => {
     refuseOldBuild();
     const args = ['replay', 'mail/Mail.tla', '--exec', adapter('crashes')];
     const bisim = mail.toy.start(args, { TLA2TOOLS_JAR: (await presentJar()).path });
@@ -44,7 +47,7 @@ describe.skipIf(!hasJava)('an adapter that fails during a path', () => {
     expect(failure!.text).toMatch(/was killed\nits last output:\n {2}\| waiting for a lock/);
   });
 
-  it('is told to flush', async () => {
+  it('is advised to flush stdout if its replies never arrive', async () => {
     const { failure } = await mail.replay(adapter('no-flush', 'greets', 'impatient'));
     expect(failure!.summary).toContain('flush stdout after each request');
   });
@@ -56,7 +59,7 @@ describe.skipIf(!hasJava)('an adapter that fails during a path', () => {
     ['lacks-variable', 'lacks the variable sent'],
     ['twice', 'more replies than were requested'],
     ['fraction', 'sent is 0.5, which is not an integer'],
-  ])('is reported with the step of a wrong reply (%s)', async (fault, message) => {
+  ])('is reported with the step that got an invalid reply (%s)', async (fault, message) => {
     const { failure } = await mail.replay(adapter(fault));
     expect(failure).toMatchObject({ kind: 'threw', action: 'Read' });
     expect(failure!.summary).toContain(message);
@@ -83,7 +86,7 @@ describe.skipIf(!hasJava)('an adapter that fails during a path', () => {
   it.each([
     ['SIGINT', 130],
     ['SIGKILL', null],
-  ] as const)('is ended with its children when Bisim gets %s', async (signal, exitCode) => {
+  ] as const)('is killed with its child processes when Bisim receives %s', async (signal, exitCode) => {
     refuseOldBuild();
     mail.forget();
     const args = ['replay', 'mail/Mail.tla', '--exec', adapter('hangs', 'child')];
@@ -97,7 +100,7 @@ describe.skipIf(!hasJava)('an adapter that fails during a path', () => {
   });
 });
 
-describe('an adapter that does not greet', () => {
+describe('an adapter that does not complete the handshake', () => {
   it('is not waited for after an interruption', async () => {
     const pool = new AdapterPool({ words: ['./nothing'], cwd: mail.toy.root }, 'Mail');
     const asked = vi.spyOn(AdapterProcess.prototype, 'ask');
@@ -110,7 +113,7 @@ describe('an adapter that does not greet', () => {
     ['does not exist', './nothing', 'could not be started (spawn ./nothing ENOENT)'],
     ['needs a shell', 'make && ./adapter', "uses the shell's &"],
     ['exits', adapter().replace('mail.mjs', 'missing.mjs'), 'exited with code 1'],
-    ['has another version', adapter('future'), 'supports only version 1'],
+    ['uses an unsupported protocol version', adapter('future'), 'supports only version 1'],
     ['omits the prefix', adapter('no-prefix'), 'does not start with "@bisim "'],
     ['does not flush', adapter('no-flush', 'impatient'), 'flush stdout after each request'],
   ])('is a usage error if it %s', async (_, command, message) => {

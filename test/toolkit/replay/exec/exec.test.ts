@@ -1,4 +1,7 @@
-/** `bisim replay --exec` with adapters that follow the protocol, on correct and on faulty code. */
+/**
+ * Tests `bisim replay --exec` with adapters that follow the protocol, on correct and on faulty
+ * code.
+ */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, describe, expect, it } from 'vitest';
@@ -13,7 +16,7 @@ afterEach(() => expect(mail.survivors()).toEqual([]));
 afterAll(() => mail.toy.remove());
 
 describe.skipIf(!hasJava)('replay through an adapter', () => {
-  it('takes every edge in one process, with one request for the steps of each path', async () => {
+  it('replays every edge in one process, with one request for all steps of a path', async () => {
     const { exitCode, report } = await mail.replay(adapter(), '--steps', '300');
     expect(report).toMatchObject({ verdict: 'ok', replayed: report.edges, cached: false });
     expect(exitCode).toBe(0);
@@ -35,18 +38,18 @@ describe.skipIf(!hasJava)('replay through an adapter', () => {
     expect(steps).toContainEqual({ action: 'Read', args: { u: 'ann', n: 1 } });
   });
 
-  it('passes them from a hidden variable, in several processes', async () => {
+  it('passes picked values from a hidden variable, with several adapter processes', async () => {
     const { report } = await mail.replay(adapter('hides'), ...tours, '--parallel', '2');
     expect(report).toMatchObject({ verdict: 'ok', replayed: report.edges });
     expect(mail.lines('pids').length).toBeGreaterThan(1);
   });
 
-  it('passes them in simulated behaviours', async () => {
+  it('passes picked values in simulated behaviours', async () => {
     const { report } = await mail.replay(adapter(), '--mode', 'simulation', '--num', '20');
     expect(report).toMatchObject({ verdict: 'ok', paths: 20 });
   });
 
-  it('lets the code choose for itself where the greeting says so', async () => {
+  it('lets the code make its own choice if the handshake asks for that', async () => {
     const { report } = await mail.replay(adapter('chooses'), '--steps', '100');
     expect(report.verdict).toBe('ok');
     expect(mail.lines('requests').join()).toContain('{"action":"Lose","args":{}}');
@@ -58,7 +61,7 @@ describe.skipIf(!hasJava)('replay through an adapter', () => {
     expect(failure).toMatchObject({ kind: 'missing', action: 'Read', steps: 4 });
   });
 
-  it('finds a forbidden step, names its guard, and repeats it from the saved trace', async () => {
+  it('finds a forbidden step, names its guard, and reproduces it from the saved trace', async () => {
     const { failure } = await mail.replay(adapter('lax'), '--save', 'failures');
     expect(failure).toMatchObject({ kind: 'forbidden', action: 'Receive', steps: 3 });
     expect(failure!.falseGuards).toEqual(['inbox[m.to] = <<>>']);
@@ -69,7 +72,7 @@ describe.skipIf(!hasJava)('replay through an adapter', () => {
     expect(fixed.report.verdict).toBe('ok');
   });
 
-  it('finds code that acts on another message than the one it was given', async () => {
+  it('finds code that acts on a different message than the one it was given', async () => {
     const { failure } = await mail.replay(adapter('swaps'));
     expect(failure).toMatchObject({ kind: 'forbidden', action: 'Lose' });
   });
@@ -79,7 +82,7 @@ describe.skipIf(!hasJava)('replay through an adapter', () => {
     expect(failure).toMatchObject({ kind: 'mutated', args: [{ name: 'u', value: 'ann' }] });
   });
 
-  it('takes a reply without an outcome for the action that was sent', async () => {
+  it('treats a reply without an outcome as the action that was sent', async () => {
     mail.toy.write({
       'try/Try.tla': String.raw`---- MODULE Try ----
 VARIABLE held
@@ -108,7 +111,7 @@ Next == Win \/ Lose
     expect((await run()).stdout).toContain('the code can do Win here, the model cannot');
   });
 
-  it('says when a failure does not recur in a new process', async () => {
+  it('reports when a failure does not recur in a new process', async () => {
     const { exitCode, failure } = await mail.replay(adapter('leaks'));
     expect(exitCode).toBe(1);
     expect(failure!.text).toContain('did not recur in a new process');

@@ -1,4 +1,7 @@
-/** A project with Mail.tla and its adapter, which records its processes and requests. */
+/**
+ * A test project with Mail.tla and its adapter. The adapter logs its process IDs and the requests
+ * that it receives.
+ */
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { replayReportSchema } from '../../../../conformance/report/schemas/replayReport.ts';
@@ -51,7 +54,7 @@ export class MailProject {
     return existsSync(path) ? readFileSync(path, 'utf8').trimEnd().split('\n') : [];
   }
 
-  /** The processes of the last run that still exist. */
+  /** Returns the IDs of the last run's processes that are still alive. */
   survivors(): string[] {
     return this.lines('pids').filter((pid) => isAlive(Number(pid)));
   }
@@ -60,7 +63,7 @@ export class MailProject {
 function isAlive(pid: number): boolean {
   try {
     process.kill(pid, 0);
-    // A container without an init process never reaps orphans.
+    // A zombie counts as dead, because a container without an init process never reaps orphans.
     return !existsSync('/proc') || !/\) Z /.test(readFileSync(`/proc/${pid}/stat`, 'utf8'));
   } catch {
     return false;

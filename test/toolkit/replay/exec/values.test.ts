@@ -1,4 +1,6 @@
-/** The two parsers of `--exec`: the command line, and the plain JSON of states. */
+/**
+ * Tests the two parsers of `--exec`: one for the command line, and one for states in plain JSON.
+ */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { commandWords } from '../../../../conformance/replay/exec/commandWords.ts';
@@ -14,7 +16,10 @@ const table = new ValueTable();
 const valueOf = (text: string): TlaValue => table.value(table.parse(text));
 const seeded = { seed: 1, numRuns: 300 };
 
-/** Reads a reply in which `x` is `json`, for a model in which `x` has these values. */
+/**
+ * Decodes a reply in which `x` is `json`, for a model in which `x` takes the values in `model`.
+ * Returns the TLA+ text of the value, or the error message.
+ */
 function read(model: readonly string[], json: unknown): string | undefined {
   const shape = new StateShape();
   for (const text of model) shape.addEntry('x', valueOf(text));
@@ -33,7 +38,7 @@ describe('the JSON of a state', () => {
     ['{[type |-> "a", to |-> r1]}', [{ type: 'a', to: 'r1' }]],
     ['(<<1, 2>> :> {3})', { '#map': [[[1, 2], [3]]] }],
     ['[a |-> "r1", b |-> r1]', { a: 'r1', b: 'r1' }],
-  ])('is plain for %s, and reads back', (text, json) => {
+  ])('encodes %s as plain JSON and decodes it again', (text, json) => {
     expect(toJson(valueOf(text))).toEqual(json);
     expect(read([text], json)).toBe(canonical(text));
   });
@@ -47,16 +52,16 @@ describe('the JSON of a state', () => {
     [['{1}', '<<1>>'], { '#set': [1] }, '{1}'],
     [['<<1, 2>>'], [2, 1], '<<2, 1>>'],
     [['1'], '1', '"1"'],
-  ])('follows the model %j in reading %j', (model, json, text) => {
+  ])('uses the model values %j to decode %j', (model, json, text) => {
     expect(read(model, json)).toBe(canonical(text));
   });
 
-  it('refuses what would lose information, and says where', () => {
+  it('rejects JSON that would lose information, and reports its location', () => {
     expect(read(['[a |-> Nil]'], { a: null })).toContain('x.a is null');
     expect(read(['<<1>>'], [2 ** 53])).toContain('x[0] is 9007199254740992');
   });
 
-  it('is read or refused, whatever it is', () => {
+  it('is always either decoded or rejected, and never causes an exception', () => {
     const model = ['{[a |-> r1]}', '(0 :> <<>>)', '<<1, {2}>>'];
     const tagged = fc.dictionary(
       fc.constantFrom('#set', '#map', '#tup', '__proto__'),
@@ -67,18 +72,18 @@ describe('the JSON of a state', () => {
   });
 });
 
-describe('the words of a command', () => {
+describe('the words of a command line', () => {
   it('are split at spaces outside quotes', () => {
     const words = ['C:\\bin\\go', 'run', 'my dir', 'a "b"', '', 'c d'];
     expect(commandWords(String.raw` C:\bin\go  run 'my dir' "a \"b\"" '' c\ d`)).toEqual(words);
   });
 
   it.each(['', 'a | b', 'a > log', 'a $HOME', 'DEBUG=1 a', 'a "b', 'a \\'])(
-    'are refused in %j',
+    'are rejected in %j',
     (command) => expect(() => commandWords(command)).toThrow(UsageError),
   );
 
-  it('are those that Bisim quoted', () => {
+  it("round-trip through Bisim's shell quoting", () => {
     const isRead = (words: string[]): void => {
       expect(commandWords(['go', ...words.map(shellWord)].join(' '))).toEqual(['go', ...words]);
     };

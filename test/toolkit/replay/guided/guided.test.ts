@@ -1,4 +1,4 @@
-/** Guided walks of a model that has infinitely many states, on pure and on running code. */
+/** Tests guided walks of a model that has infinitely many states, on pure and on running code. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
@@ -55,7 +55,7 @@ describe.skipIf(!hasJava).each([
   ['pure', pureMail],
   ['running', runningMail],
 ] as const)('guided walks of %s code', (_kind, mailWith) => {
-  it('pass correct code, say what they covered, and reject a corrupted model', async () => {
+  it('pass correct code, report their coverage, and reject a corrupted model', async () => {
     const report = await walk(mailWith());
     expect(report).toMatchObject({ verdict: 'ok', mode: 'guided', steps: 250, cached: false });
     expect(report.guided).toMatchObject({
@@ -99,7 +99,7 @@ describe.skipIf(!hasJava).each([
     expect(await walk(mailWith('throws'), { cfg })).toMatchObject({ verdict: 'ok', steps: 250 });
   });
 
-  it('repeat from their seed', async () => {
+  it('are reproducible from their seed', async () => {
     const calls = async (seed: number): Promise<unknown[]> => {
       const binding = mailWith();
       const Send = vi.fn(binding.actions['Send'] as (...args: unknown[]) => unknown);
@@ -131,7 +131,7 @@ describe.skipIf(!hasJava).each([
 });
 
 describe.skipIf(!hasJava)('guided walks', () => {
-  it('end with their time budget, and are inconclusive if stopped before it', async () => {
+  it('stop when their time budget runs out, and are inconclusive if interrupted earlier', async () => {
     const timed = await walk(pureMail(), { steps: 1e9, budgetMs: 100 });
     expect(timed).toMatchObject({ verdict: 'ok', guided: { endedBy: 'time' } });
     const stop = new AbortController();
@@ -158,14 +158,14 @@ describe.skipIf(!hasJava)('guided walks', () => {
     expect(failures).toMatchObject([{ kind: 'forbidden' }]);
   });
 
-  it('refuse a model that cannot be evaluated, and say where', async () => {
+  it('reject a model that cannot be evaluated, and report the location', async () => {
     await expect(walk(pureMail(), { cfg: 'Undefined' })).rejects.toThrow(
       /cannot be evaluated: Mail\.tla:28:\d+: .* applied to "z"/,
     );
     await expect(walk(pureMail(), { cfg: 'Nobody' })).rejects.toThrow('ASSUME at Mail.tla:4');
   });
 
-  it('save a failure that replays alone, and show it in every reporter', async () => {
+  it('save a failure that can be replayed on its own, and show it in every reporter', async () => {
     toy.write({ 'test/overflows.ts': bindingFile("pureMail('overflows')") });
     const reporters = ['junit=out.xml', 'html=out.html'].flatMap((each) => ['--reporter', each]);
     const args = ['replay', 'test/overflows.ts', '--json'];
@@ -186,7 +186,7 @@ describe.skipIf(!hasJava)('guided walks', () => {
     expect(JSON.parse(again.stdout)).toMatchObject({ failures: [{ kind: 'forbidden' }] });
   });
 
-  it('run in verify, where the model never counts as checked', async () => {
+  it('run in verify, without counting the model as model-checked', async () => {
     const passed = await commandHere(toy, ['verify']);
     expect(passed.stdout).toMatch(/Mail .* ok \(sampled\)/);
     expect(passed.stdout).toMatch(/Guided walks +Mail: 300 steps, not exhaustive/);
@@ -202,7 +202,7 @@ describe.skipIf(!hasJava)('guided walks', () => {
   it.each([
     [{ mode: 'check' }, 'requires "mode": "guided"'],
     [{ expect: { distinct: 5 } }, 'not available in guided mode'],
-  ])('refuse a row with %j', async (change, message) => {
+  ])('reject a models.json row with %j', async (change, message) => {
     toy.write({ 'specs/models.json': { models: [{ ...row, ...change }] } });
     const { exitCode, stdout, stderr } = await commandHere(toy, ['verify']);
     expect([exitCode, stdout + stderr]).toEqual([2, expect.stringContaining(message)]);

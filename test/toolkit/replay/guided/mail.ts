@@ -1,4 +1,7 @@
-/** A model with infinitely many states, and its implementation, with a switch for each planted bug. */
+/**
+ * A model with infinitely many states and its implementation, in which each seeded bug can be
+ * switched on.
+ */
 import type { Binding } from '../../../../conformance/binding/binding.ts';
 import type { RunningBinding } from '../../../../conformance/binding/runningBinding.ts';
 
@@ -60,7 +63,7 @@ export interface Mail {
   readonly last: Readonly<Record<string, number>>;
 }
 
-/** Each shows only after six messages. */
+/** Each bug is triggered only after six messages have been sent. */
 export type Bug = 'overflows' | 'stalls' | 'miscounts' | 'throws';
 
 type Args = Readonly<Record<string, unknown>>;

@@ -1,4 +1,7 @@
-/** Guided walks rely on the engine for a state's steps. They must be exactly the edges that TLC finds there. */
+/**
+ * Guided walks rely on the engine to compute the steps of a state. These steps must be exactly the
+ * edges that TLC finds from that state.
+ */
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { findConfig, loadConfig } from '../../../../conformance/config.ts';
