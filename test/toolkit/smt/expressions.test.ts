@@ -1,4 +1,5 @@
-// Differential test: where the translation says that an expression is defined, it has the engine's value.
+// A differential test of the SMT translation. If the translation considers an expression defined,
+// its value must equal the engine's.
 import { describe, expect, it } from 'vitest';
 import type { Program } from '../../../conformance/engine/program.ts';
 import { fromTla } from '../../../conformance/engine/fromTla.ts';
@@ -37,7 +38,7 @@ const names = variables.map(({ name }) => name);
 const cfgText = `INIT Init NEXT Next ${constants}`;
 const constantValues = { N: 2, Nodes: new Set(['m1', 'm2'].map((name) => modelValue(name))) };
 
-/** Every form is the root of an expression. */
+/** Every form of the grammar is used as the root of some expression. */
 const roots = Object.entries(grammar.forms).flatMap(([family, forms]) =>
   forms.map((form) => ({ family, form })),
 );
@@ -50,13 +51,17 @@ function writeExpression(w: Writer, index: number): string {
   const candidates = Array.from({ length: 8 }, () =>
     w.filled(form, { forms, depth: Math.floor(index / roots.length) % 3 }, type),
   );
-  // Literal operands would only test constant folding.
+  // Prefer the candidate with the most variables, because literal operands would only test constant
+  // folding.
   const count = (text: string): number =>
     text.split('var').length + names.filter((name) => text.includes(name)).length;
   return candidates.reduce((best, each) => (count(each) > count(best) ? each : best));
 }
 
-/** A step replaces the number in `out` by the value of that expression, or -1 by the samples. */
+/**
+ * Returns a module whose step replaces the index in `out` with the value of that expression. For
+ * -1, it yields the sample sets of the variables.
+ */
 const moduleOf = (expressions: readonly string[]): string => String.raw`${header}
 VARIABLES out, ${names.join(', ')}
 ${variables.map(({ name, set }) => `${name}Type == ${name} \\in ${set}`).join('\n')}

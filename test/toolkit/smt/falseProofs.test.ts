@@ -1,4 +1,4 @@
-// Small specs that a careless translation would prove.
+// Tests small specs that an unsound translation would wrongly prove.
 import { readFileSync } from 'node:fs';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { Untranslatable } from '../../../conformance/smt/translation.ts';
@@ -17,7 +17,7 @@ import {
 const tla = String.raw;
 const outside = 'applied outside its domain';
 
-/** Each has a value for x = 1 and none for x = 0. */
+/** Each expression is defined for x = 1 and undefined for x = 0. */
 const partial = [
   [tla`[i \in 1..2 |-> 0][x]`, outside],
   [tla`[i \in 1..100 |-> 0][x]`, outside],
@@ -60,7 +60,7 @@ interface Spec {
   readonly goal?: string;
 }
 
-/** The engine finds a violation in each. */
+/** The engine finds a violation in each of these specs. */
 const violated: Readonly<Record<string, Spec>> = {
   'the next state leaves the type': { next: "x' = x + 1" },
   'a range ends at the largest value of a type': {
@@ -98,7 +98,9 @@ const violated: Readonly<Record<string, Spec>> = {
   },
 };
 
-/** False for reasons that the engine cannot find in the cfg's instance. */
+/**
+ * These goals are false in general, although the engine cannot show that with the cfg's constants.
+ */
 const unprovable = [
   tla`S # {}`,
   tla`N >= 0`,
@@ -111,7 +113,10 @@ const unprovable = [
   tla`\E f \in [1..40 -> Seq({0}) \cup {<<>>}] : Len(f[1]) < 0`,
 ];
 
-/** The expression, a part of the message, and the text at the reported place. */
+/**
+ * Each row has an unsupported expression, a part of the error message, and the source text at the
+ * reported location.
+ */
 const refused = [
   [tla`CHOOSE i : i = x`, 'CHOOSE without a set', 'CHOOSE'],
   [tla`\E i : i = x`, tla`\E without a set`, tla`\E`],
@@ -146,7 +151,7 @@ function declare({
   return `INIT Init${n} NEXT Next${n} INVARIANT Inv${n} CONSTANTS N = 1 S = {s1, s2}`;
 }
 
-/** A step that evaluates the expression, but does not depend on its value. */
+/** Returns a step that evaluates the expression, but does not depend on its value. */
 const using = (expression: string): string => `x' = Len(<<(${expression})>>)`;
 
 const { folder, specIn } = writtenSpecs();
@@ -206,7 +211,7 @@ Of(e) == INSTANCE Inner WITH v <- e`;
 
   for (const [expression, message, text] of refused) {
     const cfg = declare({ next: using(expression) });
-    it(`refuses ${expression} by name and place`, () => {
+    it(`rejects ${expression} with its name and location`, () => {
       const refusal = orRefusal(() => translationOf(spec, cfg, open));
       if (!(refusal instanceof Untranslatable)) return expect.unreachable('it was translated');
       expect(refusal.message).toContain(message);

@@ -1,4 +1,5 @@
-// No generated spec in which the engine finds a violation or an evaluation error is proved.
+// Tests that the prover never proves a generated spec in which the engine finds a violation or an
+// evaluation error.
 import { describe, expect, it } from 'vitest';
 import { explore } from '../../../conformance/engine/explore.ts';
 import { Untranslatable } from '../../../conformance/smt/translation.ts';
@@ -59,7 +60,8 @@ function writeSpec(w: Writer, index: number): string {
     `x = ${literal(xType)} => y # ${literal(yType)}`,
     `x # ${literal(xType)} => (${predicate})`,
   ]);
-  // An infinite type needs a bound for the engine. A finite one may be violated instead.
+  // The engine needs a bound for an infinite type. A finite type is sometimes left unbounded, so
+  // that a step can violate it.
   const isBounded = xSample !== xSet || ySample !== ySet || w.pick([true, false]);
   return tla`XSet§ == ${xSample}
 YSet§ == ${ySample}

@@ -1,11 +1,15 @@
-// Well-typed expressions within the translatable subset, some of them undefined. No value depends on
-// which element CHOOSE picks. See engine/anyModule.ts for the notation.
+// A grammar of well-typed expressions within the translatable subset, some of which are undefined.
+// No value depends on which element CHOOSE picks. See test/toolkit/engine/anyModule.ts for the
+// notation.
 import fc from 'fast-check';
 import { anyWriter, type Grammar, type Writer } from '../engine/anyModule.ts';
 
 const lines = (text: TemplateStringsArray): string[] => text.raw[0]!.trim().split(/\n\s*/);
 
-/** `fun` is a function on Nodes, `map` one on some integers, and `opt` may be None. */
+/**
+ * The type `fun` is a function on Nodes, `map` is a function on some integers, and `opt` may be
+ * None.
+ */
 export const grammar: Grammar = {
   types: [
     'int',
@@ -124,7 +128,10 @@ export const header = 'EXTENDS Tools\nCONSTANTS N, Nodes, Leader, None';
 export const constants = 'CONSTANTS N = 2 Nodes = {m1, m2} Leader = m1 None = None';
 export const scopes = { fixed: [], open: ['N', 'Nodes'] } as const;
 
-/** A type of the grammar, a set for TypeOK, and a small subset if that set is large. */
+/**
+ * Each row has a type of the grammar, its set in TypeOK, and a small subset to sample from if that
+ * set is large.
+ */
 export const variableTypes: readonly (readonly [type: string, set: string, sample?: string])[] = [
   ['int', '-1..N'],
   ['int', 'Int', '-3..3'],

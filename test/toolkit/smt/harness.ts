@@ -1,4 +1,5 @@
-// Runs the engine and the solver on one parsed module, which holds many cases to save starts of SANY.
+// Helpers that run the engine and the solver on a parsed module. One module holds many test cases,
+// so that SANY starts only once.
 import { afterAll } from 'vitest';
 import { explore } from '../../../conformance/engine/explore.ts';
 import type { Program } from '../../../conformance/engine/program.ts';
@@ -36,7 +37,7 @@ export async function parse(module: string): Promise<Parsed> {
   return { module, syntax: readExport(await exportXml({ module })) };
 }
 
-/** The order of strings affects only CHOOSE, and a proof must hold for any. */
+/** The order of strings affects only CHOOSE, and a proof must hold for any order. */
 export async function programOf({ module, syntax }: Parsed, cfgText: string): Promise<Program> {
   return (await readProgram({ module, cfgText, stringOrder: [] }, syntax)).program;
 }
@@ -76,8 +77,8 @@ export function translationOf(
 }
 
 /**
- * `proved`, or what is wrong with the first obligation that fails. Unlike `prove`, this has neither
- * the engine nor the checks for vacuity to catch a wrong translation.
+ * Returns `proved`, or the reason why the first failing obligation fails. Unlike `prove`, this runs
+ * neither the engine nor the vacuity checks, which could mask a wrong translation.
  */
 export async function proofResult({ obligations }: Translation, check: Check): Promise<string> {
   for (const { kind, queries } of obligations)

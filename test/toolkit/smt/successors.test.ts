@@ -1,4 +1,4 @@
-// The translated actions allow every successor that TLC or the engine finds, and no other.
+// Tests that the translated actions allow exactly the successors that TLC or the engine finds.
 import { readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';

@@ -25,7 +25,7 @@ export const scriptOf = (...assertions: Expr[]): string => new Script(assertions
 
 export class SymbolicSpec {
   readonly constants: Constants;
-  /** Any state that satisfies TypeOK. */
+  /** A symbolic state that ranges over all states that satisfy TypeOK. */
   readonly state: ReadonlyMap<string, Value>;
   readonly evaluator: Evaluator;
   readonly #reader: TermReader;

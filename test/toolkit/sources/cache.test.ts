@@ -29,14 +29,14 @@ describe('cacheKey', () => {
 });
 
 describe('cacheFolder', () => {
-  it('is BISIM_CACHE where that is set', () => {
+  it('is BISIM_CACHE if that is set', () => {
     expect(cacheFolder({ BISIM_CACHE: '/somewhere' })).toBe('/somewhere');
     expect(cacheFolder({ BISIM_CACHE: '' })).toContain('bisim');
   });
 });
 
 describe('Cache', () => {
-  it('gives back what was put, and undefined for what was not', async () => {
+  it('returns a stored entry, and undefined for a missing one', async () => {
     expect(await cache.get(key)).toBeUndefined();
     await cache.put(key, Buffer.from('bytes'));
     expect((await cache.get(key))!.toString()).toBe('bytes');
@@ -48,7 +48,7 @@ describe('Cache', () => {
     expect(await readdir(join(folder, key.slice(0, 2)))).toHaveLength(1);
   });
 
-  it('drops an entry that is damaged anywhere, with a warning, and works on', async () => {
+  it('drops a corrupt or truncated entry with a warning, and keeps working', async () => {
     await cache.put(key, Buffer.from('some bytes'));
     const whole = await readFile(entry());
     for (const at of [0, 9, 39, whole.length - 1]) {
@@ -67,14 +67,14 @@ describe('Cache', () => {
     expect((await cache.get(key))!.toString()).toBe('again');
   });
 
-  it('drops an entry that should be JSON and is not', async () => {
+  it('drops an entry that is not valid JSON when it is read as JSON', async () => {
     await cache.put(key, Buffer.from('{'));
     expect(await cache.getJson(key)).toBeUndefined();
     expect(await cache.get(key)).toBeUndefined();
     expect(warnings).toHaveLength(1);
   });
 
-  it('warns, and goes on, where the folder cannot be written', async () => {
+  it('warns and continues if the folder cannot be written', async () => {
     const file = join(folder, 'file');
     await writeFile(file, '');
     await chmod(file, 0o400);
@@ -88,7 +88,7 @@ describe('Cache', () => {
   });
 
   it.skipIf(process.getuid === undefined)(
-    'gives back no code that another user may have written',
+    'does not return code that another user could have written',
     async () => {
       await cache.put(key, Buffer.from('code'));
       expect((await cache.get(key, { isCode: true }))?.toString()).toBe('code');
@@ -98,11 +98,11 @@ describe('Cache', () => {
     },
   );
 
-  it('refuses names that are no keys', async () => {
+  it('rejects names that are not cache keys', async () => {
     await expect(cache.get('../escape')).rejects.toThrow(TypeError);
   });
 
-  it('prunes what was used longest ago', async () => {
+  it('evicts the least recently used entries', async () => {
     const keys = ['a', 'b', 'c'].map((part) => cacheKey([part]));
     for (const [i, k] of keys.entries()) {
       await cache.put(k, Buffer.alloc(1000));
@@ -114,7 +114,7 @@ describe('Cache', () => {
     expect(left).toEqual([false, true, true]);
   });
 
-  it('serves writers and readers at once: every reading is whole or absent', async () => {
+  it('never returns a partial entry during concurrent reads and writes', async () => {
     const bytes = Buffer.alloc(200_000, 'x');
     const other = new Cache({ folder, warn: (message) => warnings.push(message) });
     const work: Promise<unknown>[] = [];

@@ -10,7 +10,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 const source = 'export const lock = 1;\n';
 
-describe('a module of the user', () => {
+describe('a user module', () => {
   it.each(['a.ts', 'a.mts', 'a.js', 'a.mjs'])('is loaded: %s', async (name) => {
     writeFileSync(join(folder, name), source);
     expect(await loadModule(join(folder, name))).toMatchObject({ lock: 1 });
@@ -21,7 +21,7 @@ describe('a module of the user', () => {
     ['wide.ts', Buffer.from(`\ufeff${source}`, 'utf16le'), 'is saved as UTF-16'],
     ['picture.ts', Buffer.from('\x89PNG\r\n\x1a\n\0\0\0\rIHDR', 'latin1'), 'is not a text file'],
     ['Lock.tla', Buffer.from('---- MODULE Lock ----\n===='), 'is not TypeScript or JavaScript'],
-  ])('is refused for what it is: %s', async (name, bytes, what) => {
+  ])('is rejected with a description of its actual format: %s', async (name, bytes, what) => {
     writeFileSync(join(folder, name), bytes);
     await expect(loadModule(join(folder, name))).rejects.toThrow(`${name} ${what}`);
   });

@@ -8,19 +8,19 @@ const folder = mkdtempSync(join(tmpdir(), 'bisim-folders-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 describe('makeFolder', () => {
-  it('makes all that is missing, and names the topmost', () => {
+  it('creates all missing folders and returns the topmost', () => {
     expect(makeFolder(join(folder, 'a/b/c'))).toBe(join(folder, 'a'));
     expect(existsSync(join(folder, 'a/b/c'))).toBe(true);
     expect(makeFolder(join(folder, 'a/b/c'))).toBeUndefined();
   });
 
-  it('refuses a file in the place of a folder', () => {
+  it('throws if a file is in the place of a folder', () => {
     writeFileSync(join(folder, 'file'), '');
     expect(() => makeFolder(join(folder, 'file'))).toThrow('EEXIST');
     expect(() => makeFolder(join(folder, 'file/below'))).toThrow('ENOTDIR');
   });
 
-  it.skipIf(process.platform !== 'linux')('ends where no names are taken', () => {
+  it.skipIf(process.platform !== 'linux')('throws instead of looping in /proc, where folders cannot be created', () => {
     expect(() => makeFolder('/proc/1/none/below')).toThrow('ENOENT');
   });
 });

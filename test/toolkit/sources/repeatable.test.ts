@@ -1,4 +1,4 @@
-/** Which specs TLC answers alike each time. */
+/** Tests the detection of specs for which TLC may give a different result on each run. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -14,7 +14,7 @@ function why(text: string, cfg = ''): string | undefined {
   return unrepeatable([path], cfg);
 }
 
-describe('a spec that may be answered otherwise the next time', () => {
+describe('the detection of unrepeatable specs', () => {
   it.each([
     ['EXTENDS TLC\nInit == n = RandomElement(1..9)', 'RandomElement'],
     ['EXTENDS TLC\nInit == n = JavaTime', 'JavaTime'],
@@ -27,7 +27,7 @@ describe('a spec that may be answered otherwise the next time', () => {
     ['Other == INSTANCE Weather WITH n <- m', 'Weather'],
     ['(* \\* " *) INSTANCE(* " *)Weather', 'Weather'],
     ['EXTENDS Weather \\* see MODULE Weather', 'Weather'],
-  ])('is one with %j', (text, word) => {
+  ])('flags %j', (text, word) => {
     expect(why(text)).toBe(word);
   });
 
@@ -38,17 +38,17 @@ describe('a spec that may be answered otherwise the next time', () => {
     },
   );
 
-  it('is one whose cfg puts such an operator in', () => {
+  it('flags a cfg that substitutes an unrepeatable operator', () => {
     expect(why('CONSTANT Pick(_)', 'CONSTANT Pick <- RandomElement')).toBe('RandomElement');
   });
 
-  it('is none that has many comments behind its modules: reading them once took for ever', () => {
+  it('terminates when many comments follow EXTENDS', () => {
     const comments = '(***** of the paper *****)\n'.repeat(200);
     expect(why(`EXTENDS Naturals\n${comments}VARIABLE x`)).toBe(undefined);
     expect(why(`EXTENDS\n${comments}Weather`)).toBe('Weather');
   });
 
-  it('is none that has TLC print, or modules of its own', () => {
+  it('does not flag PrintT or inner modules', () => {
     const inner = '---- MODULE Inner ----\nA == 1\n====\nB == INSTANCE Inner';
     expect(why(`EXTENDS Naturals, Sequences, TLAPS, TLC\nP == PrintT("x")\n${inner}`)).toBe(
       undefined,

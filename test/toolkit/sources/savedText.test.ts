@@ -1,4 +1,4 @@
-/** Texts in the forms that people's tools save them in. */
+/** Tests reading text files in the encodings and compression formats that users' tools produce. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,7 +10,7 @@ import { UsageError } from '../../../conformance/sources/usageError.ts';
 const folder = mkdtempSync(join(tmpdir(), 'bisim-saved-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-describe('a text that somebody saved', () => {
+describe('a text file', () => {
   const text = '{"name":"Zoë"}\n';
   const wide = Buffer.from(`\ufeff${text}`, 'utf16le');
 
@@ -18,15 +18,15 @@ describe('a text that somebody saved', () => {
     ['as UTF-8', Buffer.from(text)],
     ['with a byte-order mark', Buffer.from(`\ufeff${text}`)],
     ['as UTF-16', wide],
-    ['packed by gzip', gzipSync(text)],
-    ['as UTF-16, and packed', gzipSync(wide)],
-  ])('%s is read', (_form, bytes) => {
+    ['with gzip compression', gzipSync(text)],
+    ['as UTF-16 with gzip compression', gzipSync(wide)],
+  ])('is read when saved %s', (_form, bytes) => {
     const path = join(folder, 'saved.json');
     writeFileSync(path, bytes);
     expect(savedText(unpackedFile(path))).toBe(text);
   });
 
-  it('and packed, but not to its end, is refused by its name', () => {
+  it('is rejected with its name if it is a truncated gzip file', () => {
     const path = join(folder, 'torn.json.gz');
     writeFileSync(path, gzipSync(text).subarray(0, 20));
     expect(() => unpackedFile(path, 'torn.json.gz')).toThrow(UsageError);

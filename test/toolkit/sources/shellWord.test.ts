@@ -1,4 +1,4 @@
-/** Commands that users are shown are there to be copied into a shell. */
+/** Tests shell quoting. Users must be able to paste the commands that Bisim prints into a shell. */
 import { execFileSync } from 'node:child_process';
 import { expect, it } from 'vitest';
 import { verifyOnly } from '../../../conformance/report/verifyOnly.ts';
@@ -17,13 +17,13 @@ const words = [
   'a\nb',
 ];
 
-it('gives a shell back each word as it was, spaces and quotes among them', () => {
+it('passes each word through a shell unchanged, including spaces and quotes', () => {
   const command = `printf '%s\\0' ${words.map(shellWord).join(' ')}`;
   const said = execFileSync('/bin/sh', ['-c', command], { encoding: 'utf8' });
   expect(said.split('\0').slice(0, -1)).toEqual(words);
 });
 
-it('repeats a model by one word, also where its name has a space', () => {
+it('quotes a model name with spaces in the command that reruns it', () => {
   expect(verifyOnly('TwoPhase')).toBe('bisim verify --only TwoPhase');
   expect(verifyOnly('two phase; ls')).toBe("bisim verify --only 'two phase; ls'");
 });

@@ -6,7 +6,7 @@ const signals = new URL('../../../dist/conformance/sources/signals.js', import.m
 
 beforeAll(refuseOldBuild);
 
-it.each(['SIGINT', 'SIGTERM'])('acts on a %s that arrives just before user code loads', (name) => {
+it.each(['SIGINT', 'SIGTERM'])('handles a %s that arrives just before user code loads', (name) => {
   const script = `import { onEndSignal, withDefaultSignals } from '${signals.href}';
     onEndSignal(() => console.log('handled'));
     process.kill(process.pid, '${name}');

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { withoutComments } from '../../../conformance/sources/specText.ts';
 
-test('comments, nested ones too, say nothing; what looks like one in a string stays', () => {
+test('removes comments, including nested ones, but keeps comment markers inside strings', () => {
   const text = `(* all (* of *) this *) about
 ---- MODULE M ---- (* here *)
 

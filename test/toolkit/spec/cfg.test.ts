@@ -46,7 +46,7 @@ CHECK_DEADLOCK FALSE
     ['CHECK_DEADLOCK maybe', 'TRUE or FALSE', 1, 1],
     ['CONSTANT N = {1, 2', 'ends too early', 1, 18],
     ['INVARIANT 3+', 'not a valid name', 1, 11],
-  ])('refuses %j with its place', (text, message, line, column) => {
+  ])('rejects %j with its location', (text, message, line, column) => {
     expect(() => parseCfg(text, 'M.cfg')).toThrow(
       expect.objectContaining({
         code: 'config',
@@ -94,12 +94,12 @@ CHECK_DEADLOCK FALSE
     },
     { requiredKeys: ['constants', 'invariants', 'properties', 'constraints', 'actionConstraints'] },
   );
-  property.prop([aCfg])('gives back what formatCfg wrote', (cfg) => {
+  property.prop([aCfg])('round-trips with formatCfg', (cfg) => {
     expect(parseCfg(formatCfg(cfg as Cfg))).toEqual(cfg);
   });
 });
 
-it('hides from TLC what it cannot read, and moves nothing else', () => {
+it('blanks out what TLC cannot parse, and preserves the position of everything else', () => {
   const text = 'ALIAS A INVARIANTS B, C\r\nCONSTANTS S = {1, 2}, N = 1';
   const rest = 'INVARIANTS B  C\r\nCONSTANTS S = {1, 2}  N = 1';
   expect(cfgForJar(text, { rolling: false })).toBe(`        ${rest}`);

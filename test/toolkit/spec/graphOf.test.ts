@@ -22,7 +22,7 @@ const example = (file: string): string => join(specs, '../examples', file);
 
 const { folder, specIn } = writtenSpecs();
 
-/** Each edge as the action, its arguments, and what `held` becomes. */
+/** Formats each edge as its action, its arguments and the new value of `held`. */
 function steps(graph: StateGraph): string[] {
   const found: string[] = [];
   for (let edge = 0; edge < graph.edgeCount; edge++) {
@@ -59,7 +59,7 @@ describe.skipIf(!hasJava)('stateGraph', () => {
     }
   });
 
-  it('takes apart nested and dependent quantifiers', async () => {
+  it('decomposes nested and dependent quantifiers', async () => {
     const { graph } = await stateGraph({ ...limits, module: shapes, cfg: next('NestedNext') });
     expect(steps(graph!)).toEqual([
       'Drop() -> None',
@@ -95,13 +95,13 @@ describe.skipIf(!hasJava)('stateGraph', () => {
     expect(steps(graph!)).toEqual(expected);
   });
 
-  it('runs another action in the place of one, under the name of the first', async () => {
+  it('runs an overriding action under the name of the action that it replaces', async () => {
     const cfg = next('FlatNext', 'CONSTANT Drop <- Empty\n');
     const { graph } = await stateGraph({ ...limits, module: shapes, cfg });
     expect(steps(graph!)).toEqual(['Drop() -> gone', 'Take(s1) -> s1', 'Take(s2) -> s2']);
   });
 
-  it('keeps the fairness of the specification, so that liveness is checked as the spec says', async () => {
+  it('checks liveness under the fairness conditions of the specification', async () => {
     const cfg = (spec: string): string => `SPECIFICATION ${spec}\n${constants}PROPERTY Released\n`;
     const unfair = await stateGraph({ ...limits, module: shapes, cfg: cfg('FlatSpec') });
     expect(unfair.tlc).toMatchObject({ verdict: 'violation', kind: 'liveness' });
@@ -110,7 +110,7 @@ describe.skipIf(!hasJava)('stateGraph', () => {
     expect(names).toContain('Take');
   });
 
-  it('gives a violation, with actions and arguments in its trace, and no graph', async () => {
+  it('returns a violation with actions and arguments in its trace, and no graph', async () => {
     const body =
       "EXTENDS Naturals\nCONSTANT N\nVARIABLE x\nInit == x = 0\nAdd(n) == x + n <= 5 /\\ x' = x + n\nNext == \\E n \\in 1 .. N : Add(n)\nInv == x < 4";
     const module = await specIn('Adds', body);
@@ -123,7 +123,7 @@ describe.skipIf(!hasJava)('stateGraph', () => {
     expect(last?.location?.file).toBe('Adds.tla');
   });
 
-  it('hands back the run whose ASSUME is false', async () => {
+  it('returns a violation and no graph if an ASSUME is false', async () => {
     const module = await specIn(
       'Assumes',
       'EXTENDS Naturals\nVARIABLE x\nASSUME 1 > 2\nInit == x = 0\nStep == UNCHANGED x\nNext == Step',
@@ -137,7 +137,7 @@ describe.skipIf(!hasJava)('stateGraph', () => {
     });
   });
 
-  it('refuses a model in which nothing can happen', async () => {
+  it('rejects a model that has no actions', async () => {
     const run = stateGraph({ ...limits, module: shapes, cfg: next('EmptyNext') });
     await expect(run).rejects.toMatchObject({ code: 'no-actions' });
   });
@@ -146,7 +146,7 @@ describe.skipIf(!hasJava)('stateGraph', () => {
     [voting, votingCfg],
     [example('lock/Lock.tla'), example('lock/Lock.cfg')],
     [example('twoPhase/TwoPhase.tla'), example('twoPhase/TwoPhase.cfg')],
-  ])('takes from the cfg what TLC says of arguments: %s', async (module, file) => {
+  ])('derives the same arguments from the cfg as TLC reports: %s', async (module, file) => {
     const cfg = parseCfg(readFileSync(file, 'utf8'));
     const spec = await readBehaviour({ module, cfg });
     const { run } = await argumentsByTlc(spec, { module, cfg });
@@ -155,11 +155,10 @@ describe.skipIf(!hasJava)('stateGraph', () => {
     expect(plain!.instances.length).toBeGreaterThan(3);
   });
 
-  it('reads a spec once for the cache', async () => {
+  it('returns the same prepared model from the cache', async () => {
     const cache = new Cache({ folder: join(folder, 'cache') });
     const o = { module: shapes, cfg: next('FlatNext'), cache };
     const first = await prepareModel(o, 'replay');
-    // A jar that is none: the second reading must start no Java, and a changed jar must not be missed.
     const second = await prepareModel(o, 'replay');
     expect(second.model).toEqual(first.model);
     expect(second.model?.arguments.instances).toHaveLength(3);
@@ -167,7 +166,7 @@ describe.skipIf(!hasJava)('stateGraph', () => {
 });
 
 describe.skipIf(!hasJava)('simulate', () => {
-  it('gives behaviours whose steps carry actions and arguments', async () => {
+  it('returns behaviours whose steps have actions and arguments', async () => {
     const result = await simulate({
       ...limits,
       module: voting,
@@ -217,7 +216,7 @@ describe.skipIf(!hasJava)('readBehaviour', () => {
     });
   });
 
-  it('keeps an operator whole that a binding names, unless it names its parts', async () => {
+  it('does not split an operator that a binding names, unless the binding also names its parts', async () => {
     const named = async (...bound: string[]): Promise<string[]> => {
       const { actions } = await readBehaviour({
         module: shapes,
@@ -234,7 +233,7 @@ describe.skipIf(!hasJava)('readBehaviour', () => {
     ]);
   });
 
-  it('leaves out of the parameters what is given by the state', async () => {
+  it('omits parameters that are determined by the state', async () => {
     const { actions } = await read(next('OneGivenNext'));
     expect(actions.map(({ name, params }) => [name, params])).toEqual([
       ['Take', ['s']],
@@ -242,13 +241,13 @@ describe.skipIf(!hasJava)('readBehaviour', () => {
     ]);
   });
 
-  it('refuses what the cfg cannot mean', async () => {
+  it('rejects a cfg that does not match the spec', async () => {
     const refused = async (cfg: string): Promise<string> =>
       read(cfg).then(
         () => 'accepted',
         (error: { code: string }) => error.code,
       );
-    // Of a value TLC takes no notice.
+    // TLC ignores a value that is assigned to an undeclared constant.
     expect(await refused(`${next('FlatNext')}CONSTANT Zork = 3\n`)).toBe('accepted');
     expect(await refused(`${next('FlatNext')}CONSTANT Zork <- Pairs\n`)).toBe('unknown-constant');
     expect(await refused('INIT Init\nNEXT FlatNext\nCONSTANT None = None\n')).toBe(
@@ -260,7 +259,7 @@ describe.skipIf(!hasJava)('readBehaviour', () => {
     expect(await refused(constants)).toBe('config');
   });
 
-  it('takes an initial predicate and a next step that are written into the specification', async () => {
+  it('accepts an initial predicate and a next-state relation that are inlined in the specification', async () => {
     const body = "VARIABLE x\nOne == x = TRUE\nSpec == One /\\ x \\in BOOLEAN /\\ [][x' = ~x]_x";
     const module = await specIn('Inline', body);
     const cfg = 'SPECIFICATION Spec\n';
@@ -272,7 +271,7 @@ describe.skipIf(!hasJava)('readBehaviour', () => {
     expect([graph?.nodeCount, graph?.labels.map(({ action }) => action)]).toEqual([2, ['Next']]);
   });
 
-  it('knows the end of a PlusCal algorithm, though older translations give it no name', async () => {
+  it('recognizes the termination step of PlusCal, which older translations leave unnamed', async () => {
     const body = `EXTENDS Naturals
 VARIABLES x, pc
 vars == << x, pc >>
@@ -293,7 +292,7 @@ Next == (\\E self \\in 1..2: p(self))
     expect(bound.actions.map(({ name }) => name)).toEqual(['A']);
   });
 
-  it('takes the specification of a named instance', async () => {
+  it('accepts the specification of a named instance', async () => {
     await specIn(
       'Counter',
       `EXTENDS Naturals
@@ -324,7 +323,7 @@ ComesBack == []<>(floor = 0)`,
     expect(whole.graph?.labels.map(({ action }) => action)).toEqual(['Next']);
   });
 
-  it('counts a state once that Init gives twice', async () => {
+  it('counts a state only once if Init generates it twice', async () => {
     const module = await specIn(
       'Twice',
       "EXTENDS Naturals\nVARIABLE x\nInit == x = 0 \\/ x \\in {0, 1}\nNext == x' = 1 - x",
@@ -333,7 +332,7 @@ ComesBack == []<>(floor = 0)`,
     expect([graph?.nodeCount, graph?.edgeCount]).toEqual([2, 2]);
   });
 
-  it('looks through a fair specification to its parts', async () => {
+  it('splits a fair specification into its parts', async () => {
     const spec = await read(`SPECIFICATION FairSpec\n${constants}`);
     expect(spec).toMatchObject({ init: 'Init', next: 'FlatNext', subscript: 'vars' });
     expect(spec.fairness).toEqual(['\\A s \\in Sites : WF_vars(Take(s))']);

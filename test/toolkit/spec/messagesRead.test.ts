@@ -1,6 +1,6 @@
 /**
- * What a counterexample's steps read: TLC says of which messages a step has need. And arguments are
- * told for specs that extend nothing.
+ * Tests how the steps of a counterexample are annotated with their arguments and the messages that
+ * they read. TLC determines which messages a step depends on.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -26,7 +26,7 @@ const found = (trace: readonly TlcTraceStep[]): TlcResult =>
     further: [],
   }) as unknown as TlcResult;
 
-it('arrows lead to steps that read messages which stay in flight for ever', async () => {
+it('draws arrows to steps that read a message without removing it', async () => {
   const module = fileURLToPath(new URL('../examples/twoPhase/TwoPhase.tla', import.meta.url));
   const [one, two] = ['[rm |-> "rm1", type |-> "prepared"]', '[rm |-> "rm2", type |-> "prepared"]'];
   const state = (rms: string, decision: string, votes: string, msgs: string) => {
@@ -85,7 +85,7 @@ it('arrows lead to steps that read messages which stay in flight for ever', asyn
   ]);
 });
 
-it('steps of a spec that extends no module get their arguments as well', async () => {
+it('finds the arguments of steps in a spec that extends no module', async () => {
   const module = join(folder, 'Ping.tla');
   const text = `---- MODULE Ping ----
 CONSTANT P
@@ -105,7 +105,7 @@ Spec == Init /\\ [][Next]_up
   expect(tlc.trace?.map(({ args }) => args)).toEqual([undefined, ['"b"'], ['"a"']]);
 });
 
-it('messages in channels and bags, named by mtype, are seen as sent and taken', () => {
+it('detects sent and received messages with an mtype field, in channels and bags', () => {
   const [ask, vote] = ['[mtype |-> "ask", n |-> 1]', '[mtype |-> "vote", n |-> 2]'];
   const channels = shownSteps([
     { state: { inbox: `[a |-> <<>>, b |-> <<${ask}>>]`, log: '<<>>' } },

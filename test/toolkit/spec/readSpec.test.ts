@@ -29,7 +29,7 @@ describe.skipIf(!hasJava)('readSpec', () => {
   it.each([
     ['Syntax', "VARIABLE x\nInit == x = 0\nNext == x' = x + + 1", 5, /Encountered/],
     ['Meaning', "VARIABLE x\nInit == x = 0\nNext == x' = y", 4, /Unknown operator: `y'/],
-  ])('gives the place and words of SANY: %s', async (name, body, line, words) => {
+  ])('reports the location and message of a SANY error: %s', async (name, body, line, words) => {
     await expect(readSpec({ module: await specIn(name, body) })).rejects.toMatchObject({
       code: 'parse',
       location: { file: `${name}.tla`, line: expect.any(Number) },
@@ -38,7 +38,7 @@ describe.skipIf(!hasJava)('readSpec', () => {
     expect(line).toBeGreaterThan(0);
   });
 
-  it('reads a spec with proofs where the proof system is not there', async () => {
+  it('reads a spec with proofs even if TLAPS is not installed', async () => {
     const body = [
       'EXTENDS Naturals, TLAPS',
       'VARIABLE x',
@@ -53,7 +53,7 @@ describe.skipIf(!hasJava)('readSpec', () => {
     expect(variables).toHaveLength(1);
   });
 
-  it('names a module that is missing, and a spec that is not there', async () => {
+  it('reports a missing module and a missing spec file', async () => {
     await expect(readSpec({ module: await specIn('Lacks', 'EXTENDS Nope') })).rejects.toThrow(
       /Nope/,
     );

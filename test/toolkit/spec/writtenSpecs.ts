@@ -1,4 +1,7 @@
-/** Specs that a test file writes, in a folder that goes with it; TLC's jar is there first. */
+/**
+ * Lets a test file write specs into a temporary folder that is removed after its tests. The TLC jar
+ * is fetched before the tests start.
+ */
 import { mkdtempSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -8,7 +11,7 @@ import { hasJava, presentJar } from '../tlcPresent.ts';
 
 export interface WrittenSpecs {
   readonly folder: string;
-  /** Gives the path of a module with this body. */
+  /** Writes a module with this body and returns its path. */
   readonly specIn: (name: string, body: string) => Promise<string>;
 }
 

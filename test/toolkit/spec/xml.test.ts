@@ -25,7 +25,7 @@ describe('parseXml', () => {
     expect(childText(element, 'uid')).toBe('7');
   });
 
-  it('joins the pieces of a text: CDATA ends where the text itself says so', () => {
+  it('joins text that is split across CDATA sections, entities and comments', () => {
     expect(parseXml('<a>x<![CDATA[]]]]><![CDATA[>]]>&lt;<!-- no -->y</a>').text).toBe('x]]><y');
   });
 
@@ -33,7 +33,7 @@ describe('parseXml', () => {
     ['a comment with tags', '<!-- <b> > -->'],
     ['a processing instruction with a tag', '<?style <b> ?>'],
     ['an empty CDATA section', '<![CDATA[]]>'],
-  ])('reads over %s', (_what, piece) => {
+  ])('skips %s', (_what, piece) => {
     const xml = `<?xml version="1.0"?>${piece.startsWith('<![') ? '' : piece}<a>${piece}<b/>${piece}</a>`;
     expect(parseXml(xml)).toEqual({
       name: 'a',
@@ -42,7 +42,7 @@ describe('parseXml', () => {
     });
   });
 
-  it('reads over a document type with declarations of its own, and attributes with tags', () => {
+  it('skips a document type with internal declarations, and attributes that contain tags', () => {
     const type = '<!DOCTYPE a [ <!ELEMENT a (b)> <!ENTITY c "d"> ]>';
     expect(parseXml(`${type}<a b="</a>" c='>'>1</a>`)).toEqual({
       name: 'a',
@@ -51,7 +51,7 @@ describe('parseXml', () => {
     });
   });
 
-  it('reads characters by name and by number', () => {
+  it('decodes named entities and numeric character references', () => {
     expect(parseXml('<a>&amp;&lt;&#65;&#x1F600;&quot;&apos;&gt;</a>').text).toBe('&<A😀"\'>');
   });
 
@@ -70,7 +70,7 @@ describe('parseXml', () => {
     ['<a/><b/>', 'exactly one root'],
     ['<a', 'never ends'],
     ['<a>&nope;<b/></a>', 'unknown entity'],
-  ])('refuses %s', (xml, why) => {
+  ])('rejects %s', (xml, why) => {
     expect(() => parseXml(xml)).toThrow(why);
   });
 
@@ -79,7 +79,7 @@ describe('parseXml', () => {
     `<![CDATA[${text.replaceAll(']]>', ']]]]><![CDATA[>')}]]>`;
 
   property.prop([fc.array(fc.tuple(fc.string({ unit: 'grapheme' }), fc.boolean()))])(
-    'gives back any text, whichever way it was written',
+    'round-trips any text, whether escaped or in CDATA',
     (parts) => {
       const xml = parts.map(([text, plain]) => (plain ? written(text) : cdata(text))).join('');
       expect(parseXml(`<a>${xml}</a>`).text).toBe(parts.map(([text]) => text).join(''));
@@ -102,7 +102,7 @@ describe('parseXml', () => {
         '<?',
       ),
     ),
-  ])('reads or refuses any pieces', (pieces) => {
+  ])('throws only XmlError for any sequence of fragments', (pieces) => {
     try {
       parseXml(pieces.join(''));
     } catch (error) {
@@ -111,8 +111,8 @@ describe('parseXml', () => {
   });
 });
 
-describe('an export of SANY that cannot be read', () => {
-  it('is an error of the spec, which costs nobody a counterexample', () => {
+describe('a malformed SANY export', () => {
+  it('throws a SpecError, so that callers can still report a counterexample', () => {
     const refused = expect.objectContaining({ name: 'SpecError', code: 'parse' }) as Error;
     expect(() => readExport('<modules><a></modules>')).toThrow(refused);
   });

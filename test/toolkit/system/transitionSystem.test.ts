@@ -1,4 +1,4 @@
-// A stored graph and the engine must be interchangeable within the bounds of a model.
+// Tests that a stored graph and the engine are interchangeable within the bounds of a model.
 import { writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
@@ -93,12 +93,12 @@ describe.skipIf(!hasJava)('a transition system', () => {
     expect(textOf(graph.explain([one], call('Take', 1))!.argument!.domain!)).toBe('{2, 3}');
   });
 
-  it('knows which actions cannot change the state', () => {
+  it('identifies actions that cannot change the state', () => {
     const actions = ['Take', 'Drop', 'Look'];
     expect(actions.filter((action) => engine.isReadOnly(call(action)))).toEqual(['Look']);
   });
 
-  it('reports an evaluation error with the same message, whatever evaluates the step', async () => {
+  it('reports an evaluation error with the same message from every entry point', async () => {
     const failing = String.raw`EXTENDS Sequences
 VARIABLE queue
 Init == queue = <<>>
@@ -121,7 +121,7 @@ Next == Pop`;
       expect(step).toThrow(/^Failing\.tla:5:37: Head of the empty sequence$/);
   }, 60_000);
 
-  it('gives a trace the same verdict either way, and none if the search is cut short', () => {
+  it('gives a trace the same verdict in both systems, and unknown at the step limit', () => {
     for (const system of [graph, engine]) {
       const match = (calls: readonly Call[], stepsMax = 100) => {
         const events = calls.map((each) => ({ steps: [{ call: each }], changes: [] }));
