@@ -1,4 +1,7 @@
-/** What TLC's lexer reads of a cfg, and where it would stop without a word. */
+/**
+ * Tests that cfg files are tokenized as TLC's lexer does, and that input at which TLC would
+ * silently stop is rejected.
+ */
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -33,7 +36,7 @@ const everything = `\\* one line, with "quotes; and — dashes
   [] [a] <> < ~> ~ // /\\ /= / \\/ => =< =| = ## # -- -| -+-> - ** * ++ + <: <= >= > || |- |= | && & $$ $ ?? %% % @@ @ !! ! :>
 \tINVARIANT A\r\nB\rC \\* the end`;
 
-/** TLC's own reader of a cfg can be asked for its tokens, one a line. */
+/** Runs TLC's own cfg reader, which prints one token per line. */
 async function tokensOfTlc(path: string): Promise<string[]> {
   const [{ path: jar }, java] = [await presentJar(), await findJava()];
   const reader = ['-Dfile.encoding=UTF-8', '-cp', jar, 'tlc2.tool.impl.ModelConfig', path];
@@ -47,7 +50,7 @@ describe('cfgTokens', () => {
     expect(await tokensOfTlc(written('All.cfg', everything))).toEqual(found);
   });
 
-  it('knows the place of each token, whatever ends a line', () => {
+  it('reports the position of each token with any line ending', () => {
     const places = cfgTokens('A\r\n B\r(* \n *) "c"\nD', 'M.cfg').map(
       ({ text, line, column }) => `${text} ${line}:${column}`,
     );
@@ -67,7 +70,7 @@ describe('cfgTokens', () => {
     ['CONSTANT N ← M', '1:12', '"←" (U+2190)'],
   ] as const;
 
-  it.each(stops)('refuses %j, of which TLC would read a part', (text, place, what) => {
+  it.each(stops)('rejects %j, which TLC would read only partly', (text, place, what) => {
     expect(() => texts(text)).toThrow(
       expect.objectContaining({
         name: 'UsageError',
@@ -77,7 +80,7 @@ describe('cfgTokens', () => {
     expect(() => texts(text)).toThrow(what);
   });
 
-  it.skipIf(!hasJava)('refuses what TLC takes for the end of the file', async () => {
+  it.skipIf(!hasJava)('rejects input that TLC treats as the end of the file', async () => {
     const asked = stops.filter((_, at) => at % 3 === 0);
     const read = await Promise.all(
       asked.map(([text], at) => tokensOfTlc(written(`${at}.cfg`, `First ${text} Last`))),
@@ -88,8 +91,8 @@ describe('cfgTokens', () => {
   });
 });
 
-describe('a cfg from another editor', () => {
-  it('is read as it was meant: marks are dropped, and blanks of any kind are spaces', () => {
+describe('a cfg with an unusual encoding or whitespace', () => {
+  it('is normalized: byte-order marks are dropped, and Unicode whitespace becomes spaces', () => {
     const text = 'INVARIANT\u00a0A \\* a\u00a0b\n\fCONSTANT N = "a\u00a0b"\u3000\ufeff\n';
     expect(cfgForTlc(text, 'M.cfg')).toBe('INVARIANT A \\* a\u00a0b\n CONSTANT N = "a\u00a0b"  \n');
     const plain = 'INVARIANT A\n';
@@ -103,14 +106,14 @@ describe('a cfg from another editor', () => {
   const limits = { timeoutMs: 60_000, memoryMb: 256 };
   const violated = '\ufeffCONSTANT Limit = 3\nSPECIFICATION\u00a0Spec\nINVARIANT BelowInv\u00a0\n';
 
-  it.skipIf(!hasJava)('is checked whole by check and by graph', async () => {
+  it.skipIf(!hasJava)('is read completely by check and by graph', async () => {
     const files = { ...model, cfg: written('Kinds.cfg', violated), name: 'Kinds', root: folder };
     const checked = await checkModel(files, limits);
     const { tlc } = await stateGraph({ ...model, ...limits, cfg: files.cfg });
     expect([checked.property, tlc.property]).toEqual(['BelowInv', 'BelowInv']);
   });
 
-  it('is refused by check and by graph where TLC would pass over a violated invariant', async () => {
+  it('is rejected by check and by graph if TLC would silently skip a violated invariant', async () => {
     const cfg = written('Cut.cfg', violated.replace('Spec\n', 'Spec;\n'));
     const refused = expect.objectContaining({ code: 'cfg-unread' });
     await expect(checkModel({ ...model, cfg }, limits)).rejects.toThrow(refused);

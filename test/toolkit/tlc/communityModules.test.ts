@@ -41,7 +41,7 @@ afterEach(async () => {
 });
 
 describe('communityModules', () => {
-  it('fetches them once, and keeps the modules without their Java code', async () => {
+  it('downloads the modules once, and caches them without their Java code', async () => {
     const o = { environment, pin: { release: '20', sha256 } };
     const modules = await communityModules(o);
     expect(await communityModules(o)).toBe(modules);
@@ -51,7 +51,7 @@ describe('communityModules', () => {
     expect(await readdir(join(folder, 'modules'))).toHaveLength(1);
   });
 
-  it('refuses another archive with both hashes, says what to do, and leaves nothing', async () => {
+  it('rejects an archive with the wrong hash, reports both hashes and a next step, and leaves no files', async () => {
     const pin = { release: '20', sha256: '0'.repeat(64) };
     await expect(communityModules({ environment, pin })).rejects.toMatchObject({
       code: 'wrong-hash',
@@ -67,12 +67,12 @@ describe('missingModule', () => {
     ['SequencesExt', /CommunityModules: add --community/],
     ['Apalache', /comes with Apalache/],
     ['Mine', /Put Mine.tla beside the spec/],
-  ])('knows where %s is to be had', (name, next) => {
+  ])('suggests where to get %s', (name, next) => {
     const message = `Cannot find source file for module ${name} imported in module Sort.`;
     expect(missingModule(message)).toMatch(next);
   });
 
-  it('says nothing of other errors', () => {
+  it('returns undefined for other errors', () => {
     expect(missingModule("Unknown operator: `y'.")).toBeUndefined();
   });
 });

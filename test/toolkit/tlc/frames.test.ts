@@ -32,19 +32,19 @@ describe('FrameReader', () => {
     ]);
   });
 
-  it('hands out a message that never ended as unclosed', () => {
+  it('emits an unterminated message as unclosed', () => {
     expect(read('@!@!@STARTMSG 2110:1 @!@!@\nInvariant X')).toEqual([
       frame(2110, ['Invariant X'], false, 1),
     ]);
   });
 
-  it('closes a message where the next begins', () => {
+  it('closes a message when the next one starts', () => {
     expect(
       read('@!@!@STARTMSG 1:0 @!@!@\na\n@!@!@STARTMSG 2:0 @!@!@\n@!@!@ENDMSG 2 @!@!@\n'),
     ).toEqual([frame(1, ['a'], false), frame(2, [])]);
   });
 
-  it('hands out one message with what stands framed within it, wherever that begins and ends', () => {
+  it('merges nested messages into the enclosing one, even if they start in the middle of a line', () => {
     const inner = (text: string): string =>
       `@!@!@STARTMSG 2184:0 @!@!@\n${text}\n@!@!@ENDMSG 2184 @!@!@`;
     const text = `a\n: x: ${inner(`b\n${inner('c')}`)}; d\ne`;
@@ -55,22 +55,22 @@ describe('FrameReader', () => {
     ]);
   });
 
-  it('ends an error where a state begins: its end was cut off', () => {
+  it('closes an error whose end marker is missing when a state starts', () => {
     const text = '@!@!@STARTMSG 1:1 @!@!@\na\n@!@!@STARTMSG 2217:4 @!@!@\n@!@!@ENDMSG 2217 @!@!@\n';
     expect(read(text)).toEqual([frame(1, ['a'], false, 1), frame(2217, [], true, 4)]);
   });
 
-  it('keeps an end mark of another code as text', () => {
+  it('treats an end marker with a different code as text', () => {
     const text = '@!@!@STARTMSG 1:0 @!@!@\n@!@!@ENDMSG 2 @!@!@\n@!@!@ENDMSG 1 @!@!@\n';
     expect(read(text)).toEqual([frame(1, ['@!@!@ENDMSG 2 @!@!@'])]);
   });
 
-  it('takes marks inside a line, and malformed ones, as text', () => {
+  it('treats markers inside a line and malformed markers as text', () => {
     const text = '"@!@!@STARTMSG 1:0 @!@!@"\n@!@!@STARTMSG x:0 @!@!@\n@!@!@STARTMSG 1:0:2 @!@!@\n';
     expect(read(text).every(({ type }) => type === 'line')).toBe(true);
   });
 
-  it('reads Windows line ends', () => {
+  it('reads Windows line endings', () => {
     expect(read('@!@!@STARTMSG 1:0 @!@!@\r\na\r\n@!@!@ENDMSG 1 @!@!@\r\n')).toEqual([
       frame(1, ['a']),
     ]);
@@ -95,7 +95,7 @@ describe('FrameReader', () => {
         ].join('\n');
 
   property.prop([fc.array(anEvent), fc.array(fc.nat(40))])(
-    'gives back what was printed, however the bytes are cut',
+    'round-trips events, however the bytes are split into chunks',
     (events, cuts) => {
       const bytes = Buffer.from(events.map(print).join(''));
       const chunks: Buffer[] = [];
@@ -109,7 +109,7 @@ describe('FrameReader', () => {
   );
 
   property.prop([fc.array(fc.uint8Array({ maxLength: 60 }))])(
-    'survives any bytes, and no line is lost',
+    'accepts arbitrary bytes without losing a line',
     (chunks) => {
       const whole = Buffer.concat(chunks).toString('utf8');
       const lines = read(...chunks).filter(({ type }) => type === 'line');

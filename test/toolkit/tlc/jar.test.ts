@@ -32,18 +32,18 @@ async function serve(listener: RequestListener): Promise<string> {
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-/** An environment without any jar, cache or Maven of this machine. */
+/** Returns an environment that hides this machine's jar, cache and Maven. */
 const bare = (): NodeJS.ProcessEnv => ({ BISIM_CACHE: join(folder, 'cache'), PATH: folder });
 const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex');
 const target = (): string => join(folder, 'got.jar');
 
-/** The cache's files, whatever their names. */
+/** Lists all files in the jar cache. */
 async function kept(): Promise<string[]> {
   return readdir(join(folder, 'cache', 'jar')).catch(() => []);
 }
 
 describe('download', () => {
-  it('follows redirects and keeps the verified file under its name alone', async () => {
+  it('follows redirects, and leaves only the verified file', async () => {
     const base = await serve((request, response) => {
       if (request.url === '/a') response.writeHead(302, { location: '/b' }).end();
       else response.end('jar');
@@ -53,7 +53,7 @@ describe('download', () => {
     expect(await readdir(folder)).toEqual(['got.jar']);
   });
 
-  it('refuses a wrong file with both hashes, and leaves nothing', async () => {
+  it('rejects a file with the wrong hash, reports both hashes, and leaves no files', async () => {
     const base = await serve((_request, response) => response.end('evil'));
     const failure = download({ url: base, target: target(), sha256: sha256('jar') });
     await expect(failure).rejects.toMatchObject({
@@ -63,7 +63,7 @@ describe('download', () => {
     expect(await readdir(folder)).toEqual([]);
   });
 
-  it('refuses a file that is cut short, and leaves nothing', async () => {
+  it('rejects a truncated file, and leaves no files', async () => {
     const base = await serve((_request, response) => {
       response.writeHead(200, { 'content-length': '100' });
       response.write('half', () => response.destroy());
@@ -73,7 +73,7 @@ describe('download', () => {
     expect(await readdir(folder)).toEqual([]);
   });
 
-  it('stops a server that sends without end', async () => {
+  it('aborts a download that exceeds the size limit', async () => {
     const base = await serve((_request, response) => {
       const more = (): void => {
         while (!response.destroyed && response.write(Buffer.alloc(1 << 20)));
@@ -88,7 +88,7 @@ describe('download', () => {
     expect(await readdir(folder)).toEqual([]);
   });
 
-  it('ends a ring of redirects, and an answer that is no file', async () => {
+  it('fails on a redirect loop and on a 404 response', async () => {
     const base = await serve((request, response) => {
       if (request.url === '/ring') response.writeHead(302, { location: '/ring' }).end();
       else response.writeHead(404).end('no');
@@ -98,7 +98,7 @@ describe('download', () => {
     await expect(get(`${base}/gone`)).rejects.toThrow('404');
   });
 
-  it('names the reason where nothing listens', async () => {
+  it('reports the reason if the connection is refused', async () => {
     const base = await serve(() => undefined);
     server?.close();
     await expect(download({ url: base, target: target(), sha256: '' })).rejects.toMatchObject({
@@ -108,7 +108,7 @@ describe('download', () => {
     });
   });
 
-  it('stops when told to, and leaves nothing', async () => {
+  it('stops when aborted, and leaves no files', async () => {
     const abort = new AbortController();
     const base = await serve((_request, response) => {
       response.write('some', () => abort.abort());
@@ -120,7 +120,7 @@ describe('download', () => {
 });
 
 describe('getJar', () => {
-  it('lists every source with its reason, and what to do, where none gives a jar', async () => {
+  it('reports why each source failed, and a next step, if no source provides a jar', async () => {
     const releaseBase = await serve((_request, response) => response.writeHead(503).end());
     const failure = getJar({ environment: bare(), releaseBase });
     await expect(failure).rejects.toMatchObject({
@@ -131,7 +131,7 @@ describe('getJar', () => {
     expect(await kept()).toEqual([]);
   });
 
-  it('goes on to Maven where the release has the wrong hash, and refuses a wrong file there too', async () => {
+  it('falls back to Maven if the release has the wrong hash, and checks that hash too', async () => {
     const releaseBase = await serve((_request, response) => response.end('evil'));
     await writeFile(
       join(folder, 'mvn'),
@@ -150,14 +150,14 @@ describe('getJar', () => {
     expect(await kept()).toEqual([]);
   });
 
-  it('takes a known jar by option and by TLA2TOOLS_JAR, the option first', async () => {
+  it('accepts a known jar from the option or TLA2TOOLS_JAR, and prefers the option', async () => {
     const { path } = await presentJar();
     const environment = { ...bare(), TLA2TOOLS_JAR: path };
     expect((await getJar({ environment })).source).toBe('environment');
     expect(await getJar({ environment, jar: path })).toMatchObject({ source: 'option', path });
   });
 
-  it('refuses a file the user names with both hashes, and one that is not there', async () => {
+  it('rejects a user-supplied jar that is missing or has the wrong hash, and reports both hashes', async () => {
     const path = join(folder, 'other.jar');
     await expect(getJar({ environment: bare(), jar: path })).rejects.toMatchObject({
       code: 'no-jar',
@@ -172,7 +172,10 @@ describe('getJar', () => {
     });
   });
 
-  /** A jar of unknown hash, and a Java that prints this when the jar is run. */
+  /**
+   * Writes a jar with an unknown hash, and a fake Java that prints `said` when it runs the jar.
+   * `stated` is the hash that the user declares.
+   */
   async function namedJar(
     said: string,
     stated?: string,
@@ -196,13 +199,13 @@ describe('getJar', () => {
     ['TLC2 Version 2026.02.24.164202 (rev: feb0c43)', '2026.02.24.164202', true],
     ['TLC2 Version 2.21 of 05 May 2027 (rev: 5a47802)', '2.21', false],
     ['TLC2 Version 2.16 of 31 December 2020 (rev: cdddf55)', '2.16', false],
-  ])('takes any jar whose hash is stated for what it is: %s', async (line, version, rolling) => {
+  ])('accepts any jar whose hash is declared, and detects its version: %s', async (line, version, rolling) => {
     const jar = await getJar(await namedJar(line, sha256(line).toUpperCase()));
     expect(jar).toMatchObject({ version, rolling, notes: [expect.stringContaining(version)] });
     expect(featuresOf(jar)).toEqual({ alias: rolling, postcondition: rolling });
   });
 
-  it('runs nothing of an unknown jar without its hash, and tells the hash to state', async () => {
+  it('does not run an unknown jar unless its hash is declared, and reports the hash to declare', async () => {
     const line = 'TLC2 Version 2.20 of Day Month 20?? (rev: cc65eef)';
     await expect(getJar(await namedJar(line))).rejects.toMatchObject({
       code: 'wrong-hash',
@@ -217,13 +220,13 @@ describe('getJar', () => {
     expect(await readdir(folder)).not.toContain('ran');
   });
 
-  it('refuses a known jar too where another one is stated', async () => {
+  it('rejects even a known jar if a different hash is declared', async () => {
     const { path } = await presentJar();
     const environment = { ...bare(), TLA2TOOLS_JAR_SHA256: sha256('another') };
     await expect(getJar({ environment, jar: path })).rejects.toMatchObject({ code: 'wrong-hash' });
   });
 
-  it('refuses a file of the stated hash that holds no TLC', async () => {
+  it('rejects a file that has the declared hash but does not contain TLC', async () => {
     const said = 'Error: Could not find or load main class tlc2.TLC';
     await expect(getJar(await namedJar(said, sha256(said)))).rejects.toMatchObject({
       code: 'no-jar',
@@ -253,7 +256,7 @@ describe('getJar', () => {
     expect(await kept()).toEqual([`tlc-${version}.jar`]);
   });
 
-  it('fetches once where several ask at the same time', async () => {
+  it('downloads only once for concurrent callers', async () => {
     let asked = 0;
     const { path } = await presentJar();
     const releaseBase = await serve((_request, response) => {
@@ -285,7 +288,7 @@ describe('readJarVersion', () => {
     expect(readJarVersion(line)).toMatchObject({ number, rolling });
   });
 
-  it('is undefined for what is no TLC', () => {
+  it('returns undefined for output that is not from TLC', () => {
     expect(readJarVersion('Error: Could not find or load main class tlc2.TLC')).toBeUndefined();
   });
 });

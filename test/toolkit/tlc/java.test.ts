@@ -11,7 +11,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(folder, { recursive: true, force: true }));
 
-/** A program called java that says this of itself. */
+/** Writes a fake `java` that prints the given version text, and returns its directory. */
 async function fakeJava(name: string, says: string): Promise<string> {
   const bin = join(folder, name, 'bin');
   await mkdir(bin, { recursive: true });
@@ -21,7 +21,7 @@ async function fakeJava(name: string, says: string): Promise<string> {
 }
 
 describe('findJava', () => {
-  it('says what to install where there is no Java', async () => {
+  it('says what to install if there is no Java', async () => {
     await expect(findJava({ environment: { PATH: folder } })).rejects.toMatchObject({
       name: 'EnvironmentError',
       code: 'no-java',
@@ -29,7 +29,7 @@ describe('findJava', () => {
     });
   });
 
-  it('names a Java that is too old', async () => {
+  it('reports the version of a Java that is too old', async () => {
     const bin = await fakeJava('old', 'java version "1.8.0_392"');
     await expect(findJava({ environment: { PATH: bin } })).rejects.toMatchObject({
       code: 'java-too-old',
@@ -37,7 +37,7 @@ describe('findJava', () => {
     });
   });
 
-  it('goes past an old one, and past one that does not answer, to one that will do', async () => {
+  it('skips an old Java and a broken one, and finds a usable one', async () => {
     const old = await fakeJava('old', 'openjdk version "10.0.2"');
     const mute = await fakeJava('mute', 'Segmentation fault');
     const good = await fakeJava('good', 'openjdk version "21.0.1" 2023-10-17');
@@ -45,14 +45,14 @@ describe('findJava', () => {
     expect(java).toEqual({ path: join(good, 'java'), version: '21.0.1', major: 21 });
   });
 
-  it('asks JAVA_HOME before PATH', async () => {
+  it('prefers JAVA_HOME to PATH', async () => {
     const home = await fakeJava('home', 'openjdk version "17.0.1"');
     const path = await fakeJava('path', 'openjdk version "21.0.1"');
     const environment = { PATH: path, JAVA_HOME: join(home, '..') };
     expect((await findJava({ environment })).version).toBe('17.0.1');
   });
 
-  it('takes the word of the installation, without a start', async () => {
+  it('reads the version from the release file without starting Java', async () => {
     const bin = await fakeJava('whole', 'Segmentation fault');
     const release =
       'IMPLEMENTOR="Debian"\nJAVA_RUNTIME_VERSION="17.0.15+6"\nJAVA_VERSION="17.0.15"\n';
@@ -61,7 +61,7 @@ describe('findJava', () => {
     expect(java).toEqual({ path: join(bin, 'java'), version: '17.0.15', major: 17 });
   });
 
-  it('says how a Java failed that never gave a version', async () => {
+  it('reports a Java that does not print its version', async () => {
     const bin = await fakeJava('mute', 'Segmentation fault');
     await expect(findJava({ environment: { PATH: bin } })).rejects.toMatchObject({
       code: 'no-java',

@@ -1,4 +1,5 @@
-// The expected values are those of TLC 1.8 with the Java code of the CommunityModules.
+// Tests the TLA+ definitions that replace Java overrides. The expected values come from TLC 1.8
+// with the Java code of the CommunityModules.
 import { describe, expect, it } from 'vitest';
 import { compareWithTlc } from '../../../conformance/check/crossCheck.ts';
 import { withJavaDefinitions } from '../../../conformance/tlc/javaDefinitions.ts';
@@ -8,7 +9,10 @@ import { hasJava } from '../tlcPresent.ts';
 
 const { specIn } = writtenSpecs();
 
-/** Each body starts like the published one, and is otherwise wrong. */
+/**
+ * Each body starts like the published definition so that it is recognized, but is deliberately
+ * wrong otherwise.
+ */
 const modules = {
   Base: 'EXTENDS Integers, Sequences, FiniteSets, TLC\nMapThenFoldSet(v) == 0\nMapThenFoldBag(v) == 0',
   BagsExt: 'FoldBag(f(_,_), z, b) ==\n  (* A comment. *)\n  MapThenFoldBag(0)',
@@ -48,13 +52,13 @@ ASSUME (5 | (-8)) = -3 /\ ((-5) & (-2)) = -6 /\ (6 ^^ 3) = 5 /\ shiftR(-1, 28) =
 ASSUME ConnectedComponents([node |-> 1..3, edge |-> {{1,2}}]) = {{1,2},{3}}`;
 
 describe('the definitions that replace Java code', () => {
-  it('keep line numbers, and leave other definitions of the same name alone', () => {
+  it('preserve line numbers, and do not replace other definitions of the same name', () => {
     expect(withJavaDefinitions('BagsExt', modules.BagsExt).split('\n')).toHaveLength(3);
     const own = 'FoldBag(f(_,_), z, b) == z';
     expect(withJavaDefinitions('BagsExt', own)).toBe(own);
   });
 
-  it.skipIf(!hasJava)('have its values in TLC and in the engine', async () => {
+  it.skipIf(!hasJava)('give the same values as the Java code, in TLC and in the engine', async () => {
     for (const [name, body] of Object.entries(modules))
       await specIn(name, name === 'Base' ? body : `EXTENDS Base\n${body}`);
     const { signal } = new AbortController();

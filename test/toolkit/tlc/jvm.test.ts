@@ -9,8 +9,8 @@ const lingering = "process.stdout.write('last word\\n'); setInterval(() => {}, 1
 
 describe('runJvm', () => {
   it.each([
-    ['is not waited for once it has done its work', 'last word', { end: 'exited', exitCode: 0 }],
-    ['is waited for until its time is over', 'more', { end: 'timeout', exitCode: undefined }],
+    ['is stopped as soon as its output is complete', 'last word', { end: 'exited', exitCode: 0 }],
+    ['with incomplete output runs until the timeout', 'more', { end: 'timeout', exitCode: undefined }],
   ])('a program %s', async (_what, awaited, expected) => {
     const folder = await mkdtemp(join(tmpdir(), 'bisim-jvm-'));
     let said = '';

@@ -6,7 +6,10 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { runTlc } from '../../../conformance/tlc/run.ts';
 import { hasJava, presentJar, specs } from '../tlcPresent.ts';
 
-/** A process may end, and a descriptor close, between listing and reading it. */
+/**
+ * Returns an empty string on error: a process may exit, or a descriptor close, between listing and
+ * reading it.
+ */
 function orEmpty(read: () => string): string {
   try {
     return read();
@@ -39,7 +42,7 @@ const ownTlcs = (): number[] =>
 describe.skipIf(!hasJava || process.platform !== 'linux')('the sockets of TLC', () => {
   beforeAll(presentJar);
 
-  it('would be seen if there were any', async () => {
+  it('would be detected by this test if there were any', async () => {
     const before = listeningAddresses(process.pid).length;
     const server = createServer().listen(0, '127.0.0.1');
     await once(server, 'listening');

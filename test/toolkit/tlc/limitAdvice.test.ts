@@ -27,7 +27,7 @@ describe('the next step after an error', () => {
     expect(nextStep(kind, message)).not.toContain('Correct');
   });
 
-  it.each([lexical('“'), "Unknown operator: `y'."])('blames a wrong spec: %s', (message) => {
+  it.each([lexical('“'), "Unknown operator: `y'."])('blames an invalid spec: %s', (message) => {
     expect(nextStep('parse', message)).toContain('Correct the spec');
   });
 });

@@ -4,7 +4,7 @@ import { FrameReader } from '../../../conformance/tlc/frames.ts';
 import { TlcReader } from '../../../conformance/tlc/reading.ts';
 import type { TlcProgress, TlcReading } from '../../../conformance/tlc/result.ts';
 
-/** One message as TLC prints it. */
+/** Formats one message as TLC prints it. */
 const message = (code: number, severity: number, text: string): string =>
   `@!@!@STARTMSG ${code}:${severity} @!@!@\n${text}\n@!@!@ENDMSG ${code} @!@!@\n`;
 
@@ -28,8 +28,8 @@ const state = (head: string, body: string): string => message(2217, 4, `${head}\
 const step = 'line 7, col 8 to line 7, col 49 of module K>';
 
 describe('TlcReader', () => {
-  // TLC 2.18 sometimes ends before its reporter has said how many states there were.
-  it('takes a simulation that ended at once for what it was, and none of nothing', () => {
+  // TLC 2.18 sometimes exits before its reporter thread has printed the number of states.
+  it('accepts a simulation that finished without statistics, but only if it had initial states', () => {
     const walk = (...more: string[]): string =>
       [message(2188, 0, 'Running Random'), start, ...more].join('');
     const computed = (states: number): string =>
@@ -42,7 +42,7 @@ describe('TlcReader', () => {
     expect(read(`${start}${computed(2)}${finished}`, 0).verdict).toBe('error');
   });
 
-  it('reads the counts of a run that found nothing, thousands separators included', () => {
+  it('reads the counts of a successful run, including thousands separators', () => {
     const seen: TlcProgress[] = [];
     const text = [
       start,
@@ -79,7 +79,7 @@ describe('TlcReader', () => {
     ]);
   });
 
-  it('is never ok without the word of TLC, and never ok where the exit code says otherwise', () => {
+  it("is ok only if both TLC's output and its exit code report success", () => {
     expect(read(start, 0).verdict).toBe('error');
     expect(read('', 0)).toMatchObject({ verdict: 'error', kind: 'crash' });
     const success = message(2193, 0, 'Model checking completed. No error has been found.');
@@ -151,7 +151,7 @@ describe('TlcReader', () => {
     });
   });
 
-  it('reads both ends of a liveness counterexample', () => {
+  it('reads liveness counterexamples that end in stuttering or in a cycle', () => {
     const head =
       start +
       message(2116, 1, 'Temporal properties were violated.\n') +
@@ -162,7 +162,7 @@ describe('TlcReader', () => {
     expect([back.lasso, back.back]).toEqual([5, { action: 'Back' }]);
   });
 
-  it('names the place of a false ASSUME', () => {
+  it('reports the location of a false ASSUME', () => {
     const text =
       start +
       message(2104, 1, 'Assumption line 10, col 8 to line 10, col 20 of module K is false.');
@@ -173,7 +173,7 @@ describe('TlcReader', () => {
     });
   });
 
-  it('names the innermost place of an evaluation error', () => {
+  it('reports the innermost location of an evaluation error', () => {
     const text =
       start +
       message(2184, 1, 'Attempted to apply Head to the empty sequence.') +
@@ -202,13 +202,13 @@ describe('TlcReader', () => {
       'disk',
     ],
     [2127, 'when writing the disk (StatePoolWriter.run): x', 'disk'],
-  ])('message %i is no verdict on the spec', (code, text, kind) => {
+  ])('message %i is inconclusive', (code, text, kind) => {
     const found = message(2110, 1, 'Invariant I is violated.');
     expect(read(start + message(code, 1, text), 153)).toMatchObject({ verdict: 'unknown', kind });
     expect(read(start + found + message(code, 1, text), 12).kind).toBe(kind);
   });
 
-  it('knows a JVM that ended itself for want of memory', () => {
+  it('detects a JVM that exited because it ran out of memory', () => {
     const text = `${start}Terminating due to java.lang.OutOfMemoryError: Java heap space\n`;
     expect(read(text, 3)).toMatchObject({ verdict: 'unknown', kind: 'memory' });
   });
@@ -219,7 +219,7 @@ describe('TlcReader', () => {
       2229,
       'The invariant Zork specified in the configuration file\nis not defined in the specification.',
     ],
-  ])('message %i is an error of the cfg', (code, text) => {
+  ])('message %i is an error in the cfg', (code, text) => {
     expect(read(start + message(code, 1, text), 151)).toMatchObject({
       verdict: 'error',
       kind: 'config',
@@ -236,7 +236,7 @@ describe('TlcReader', () => {
       150,
     );
 
-  it('finds file, line and words of a syntax error', () => {
+  it('reports the file, line and message of a syntax error', () => {
     const result = refused(
       'Parsing file /w/Bad.tla\n***Parse Error***\nWas expecting "==== or more Module body"\nEncountered "1" at line 5, column 20 and token "+" \n\nResidual stack trace follows:\nModule definition\n',
     );
@@ -248,7 +248,7 @@ describe('TlcReader', () => {
     expect(result.message).toContain('Encountered "1"');
   });
 
-  it('finds file, line and words of operators that need parentheses', () => {
+  it('reports the file, line and message of a precedence conflict', () => {
     const result = refused(
       'Parsing file /w/P.tla\n***Parse Error***\n\n  Precedence conflict between ops % in block line 4, col 15 to line 4, col 15 of module P and +.\n\nResidual stack trace follows:\nExtendableExpr starting at line 4, column 17.\n',
     );
@@ -256,7 +256,7 @@ describe('TlcReader', () => {
     expect(result.message).toMatch(/^Precedence conflict between ops % .* and \+\.$/);
   });
 
-  it('finds file, line and words of an unknown operator and of a missing module', () => {
+  it('reports the file, line and message of an unknown operator and of a missing module', () => {
     const semantic = refused(
       "Parsing file /w/Bad.tla\nSemantic errors:\n\n*** Errors: 1\n\nline 5, col 14 to line 5, col 14 of module Bad2\n\nUnknown operator: `y'.\n\n",
     );
@@ -272,7 +272,7 @@ describe('TlcReader', () => {
     );
   });
 
-  it('keeps the last coverage of each action, with the parameters of TLC 1.8 left out of its name', () => {
+  it("keeps the last coverage of each action, and strips TLC 1.8's parameters from its name", () => {
     const cover = (...texts: string[]): string =>
       message(2201, 0, 'The coverage statistics at 2026-11-21 07:13:32') +
       texts.map((text) => message(2772, 0, text)).join('') +
@@ -288,7 +288,7 @@ describe('TlcReader', () => {
     ]);
   });
 
-  it('hands out what the spec printed, and not what SANY said', () => {
+  it("returns what the spec printed, without SANY's output", () => {
     expect(read(`${start}<<"shout", 0>>\n<< 1,\n   2 >>\n`, 0).prints).toEqual([
       '<<"shout", 0>>',
       '<< 1,',
@@ -305,7 +305,7 @@ describe('TlcReader', () => {
     text: fc.string({ maxLength: 80 }),
   });
   property.prop([fc.array(aMessage), fc.option(fc.nat(255), { nil: undefined })])(
-    'takes any messages, and calls none of them ok unless TLC did',
+    'accepts arbitrary messages, and reports ok only if TLC exited with 0',
     (messages, exitCode) => {
       const text = messages.map((each) => message(each.code, each.severity, each.text)).join('');
       const result = read(text, exitCode);

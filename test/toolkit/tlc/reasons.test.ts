@@ -1,4 +1,4 @@
-/** Why TLC could not go on: each message as TLC 2.18 prints it, and what is read of it. */
+/** Tests the parsing of TLC's error messages. Each message is reproduced as TLC 2.18 prints it. */
 import { describe, expect, it } from 'vitest';
 import { FrameReader } from '../../../conformance/tlc/frames.ts';
 import { TlcReader } from '../../../conformance/tlc/reading.ts';
@@ -6,10 +6,10 @@ import type { TlcReading } from '../../../conformance/tlc/result.ts';
 
 const start = (code: number, severity: number): string => `@!@!@STARTMSG ${code}:${severity} @!@!@`;
 const end = (code: number): string => `@!@!@ENDMSG ${code} @!@!@`;
-/** A message with others within its lines. */
+/** Formats a message whose lines may contain nested messages. */
 const framed = (code: number, severity: number, ...lines: string[]): string =>
   [start(code, severity), ...lines, end(code), ''].join('\n');
-/** What TLC makes of an exception's text. */
+/** Formats the nested message in which TLC wraps the text of an exception. */
 const reason = (code: number, text: string): string => [start(code, 0), text, end(code)].join('\n');
 const emptyHead = reason(2184, 'Attempted to apply Head to the empty sequence.');
 const nested = (...places: string[]): string =>
@@ -38,7 +38,7 @@ function read(text: string, exitCode: number): TlcReading {
   return reader.finish(exitCode);
 }
 
-it('a cfg that TLC cannot read: what it expected, and in which line', () => {
+it('reports the expected token and the line of a cfg syntax error', () => {
   const said = framed(
     1000,
     1,
@@ -54,7 +54,7 @@ it('a cfg that TLC cannot read: what it expected, and in which line', () => {
   });
 });
 
-it('an initial state that lacks a variable: which one', () => {
+it('reports which variable an initial state lacks', () => {
   const said = framed(
     1000,
     1,
@@ -68,8 +68,8 @@ it('an initial state that lacks a variable: which one', () => {
   );
 });
 
-describe('an error that names its reason in a message of its own', () => {
-  it('of an invariant in a later state: the reason, the invariant, the behaviour', () => {
+describe('an error whose reason is a nested message', () => {
+  it('reports the reason, invariant and behaviour for an invariant in a later state', () => {
     const said = framed(2111, 1, 'Evaluating invariant Inv failed.', emptyHead);
     const behaviour = framed(2121, 1, 'The behavior up to this point is:') + state(1, 'x = <<>>');
     expect(read(said + behaviour, 76)).toMatchObject({
@@ -81,7 +81,7 @@ describe('an error that names its reason in a message of its own', () => {
     });
   });
 
-  it('of an invariant in an initial state: the reason and the place', () => {
+  it('reports the reason and location for an invariant in an initial state', () => {
     const said = framed(1000, 1, emptyHead);
     const places = nested(
       '0. Line 4, column 9 to line 4, column 16 in K',
@@ -94,7 +94,7 @@ describe('an error that names its reason in a message of its own', () => {
     });
   });
 
-  it('in the middle of a line, with words of Java before it', () => {
+  it('is extracted from the middle of a line, after a Java exception name', () => {
     const said = framed(
       1000,
       1,
@@ -105,7 +105,7 @@ describe('an error that names its reason in a message of its own', () => {
     expect(read(said, 255).message).toBe('Attempted to apply Head to the empty sequence.');
   });
 
-  it('with the state after it', () => {
+  it('includes the state that follows it', () => {
     const head = 'While working on the initial state:';
     const said = framed(2102, 1, emptyHead, head, '/\\ x = <<>>', '/\\ y = { 1,', '  2 }', '');
     expect(read(said, 255)).toMatchObject({
@@ -115,7 +115,7 @@ describe('an error that names its reason in a message of its own', () => {
     });
   });
 
-  it('of an ASSUME: the reason, and the place of the ASSUME', () => {
+  it('reports the reason and location for an ASSUME', () => {
     const head = 'Evaluating assumption line 4, col 8 to line 4, col 21 of module K failed.';
     expect(read(framed(2105, 1, head, emptyHead), 10)).toMatchObject({
       verdict: 'error',
@@ -129,7 +129,7 @@ describe('an error that names its reason in a message of its own', () => {
     ['an invariant', 2111, ['Evaluating invariant Inv failed.'], 76],
     ['a random walk', 1000, [...surprise, 'The exception was a tlc2.tool.EvalException'], 255],
     ['Init', 1000, [], 75],
-  ])('is a violation where it is an Assert, in %s', (_where, code, lines, exitCode) => {
+  ])('is a violation if it is a failed Assert in %s', (_where, code, lines, exitCode) => {
     const assert =
       'The first argument of Assert evaluated to FALSE; the second argument was:\n"big"';
     const said = framed(code, 1, ...lines, reason(2132, assert));
@@ -139,12 +139,12 @@ describe('an error that names its reason in a message of its own', () => {
   });
 });
 
-describe('an error that names its reason in its own words', () => {
+describe('an error whose reason is plain text', () => {
   const text = 'A non-function (an integer) was applied as a function.';
   const place = 'line 6, col 8 to line 6, col 11 of module K';
   const initial = framed(2102, 1, text, place, 'While working on the initial state:', 'x = 0', '');
 
-  it('of an initial state: the reason, the place, the state', () => {
+  it('reports the reason, location and state for an initial state', () => {
     expect(
       read(initial + nested('0. Line 4, column 9 to line 4, column 13 in K'), 75),
     ).toMatchObject({
@@ -156,12 +156,12 @@ describe('an error that names its reason in its own words', () => {
     });
   });
 
-  it('is no pass where a depth-first search ends with 0 all the same', () => {
+  it('is an error even if a depth-first search exits with 0', () => {
     const statistics = framed(2204, 0, '1 states generated, 1 distinct states found.');
     expect(read(initial + statistics, 0)).toMatchObject({ verdict: 'error', kind: 'evaluation' });
   });
 
-  it('leaves out what TLC says around any exception, and says what it was doing', () => {
+  it("omits TLC's boilerplate around an exception, but keeps what TLC was doing", () => {
     const words = ['In applying the function', '<<1>>,', 'the first argument is:', '0'];
     const doing = 'The error occurred when TLC was computing the set of next states.';
     const exception = 'The exception was a java.lang.RuntimeException';
@@ -176,7 +176,7 @@ describe('an error that names its reason in its own words', () => {
     expect(read(said, 255).message).toBe([...words, doing].join('\n'));
   });
 
-  it('says what an endless recursion is, without its thousand lines', () => {
+  it('explains infinite recursion without including the stack trace', () => {
     const name = 'java.lang.StackOverflowError';
     const stack = Array.from({ length: 1_000 }, () => '\tat tlc2.tool.impl.Tool.eval(Tool.java:1)');
     const said = framed(1000, 1, ...surprise, `The exception was a ${name}`, name, ...stack, '');
@@ -185,18 +185,18 @@ describe('an error that names its reason in its own words', () => {
     expect(message.length).toBeLessThan(400);
   });
 
-  it('keeps the name of an exception that is no error of the spec', () => {
+  it('keeps the name of an exception that is not an error in the spec', () => {
     const name = 'java.lang.NullPointerException';
     const said = framed(1000, 1, ...surprise, `The exception was a ${name}`, ': "x" is null');
     expect(read(said, 255).message).toContain(`${name}\n: "x" is null`);
   });
 
-  it('is told once where TLC tells it twice', () => {
+  it('is reported once if TLC prints it twice', () => {
     const twice = `TLC was unable to fingerprint.\n\nReason:\n${text}\n${place}`;
     expect(read(initial + framed(2147, 1, twice), 75).message).toBe(twice);
   });
 
-  it('is a warning after a violation, such as why there is no behaviour', () => {
+  it('is a warning if it follows a violation, for example when the trace cannot be recovered', () => {
     const lost = 'Failed to recover the next state from its fingerprint.';
     const text = framed(2110, 1, 'Invariant Inv is violated.') + framed(2117, 1, lost);
     expect(read(text, 12)).toMatchObject({ verdict: 'violation', warnings: [lost] });
@@ -212,7 +212,7 @@ describe('the coverage of an action that is a disjunction', () => {
     ].join('');
   const reset = '<Reset line 6, col 1 to line 6, col 5 of module K';
 
-  it('adds up its parts, of the last statistics alone', () => {
+  it('sums its disjuncts, using only the last statistics', () => {
     const text =
       rows(`${reset} (6 13 6 27)>: 0:1`) +
       rows(`${reset} (6 13 6 27)>: 1:1`, `${reset} (7 13 7 27)>: 0:2`);
@@ -221,25 +221,25 @@ describe('the coverage of an action that is a disjunction', () => {
     ]);
   });
 
-  it('is that of the last whole statistics where TLC was ended amid the next', () => {
+  it('comes from the last complete statistics if TLC was stopped while printing the next', () => {
     const cut = framed(2201, 0, 'The coverage statistics at 2026-12-18 03:45:54');
     expect(read(rows(`${reset}>: 3:4`) + cut, 0).coverage).toMatchObject([{ generated: 4 }]);
   });
 });
 
-describe('a Java of another language', () => {
+describe('a Java with a different locale', () => {
   it.each(['1.234', '1\u202f234', '1\u00a0234', "1'234", '1’234', '1,234'])(
-    'says %s and means 1234',
-    (said) => {
-      const words = `${said} states generated, ${said} distinct states found, 0 states left on queue.`;
+    'prints %s, which is parsed as 1234',
+    (count) => {
+      const words = `${count} states generated, ${count} distinct states found, 0 states left on queue.`;
       const counts = read(framed(2200, 0, `Progress(7) at 2026-12-18 03:44:54: ${words}`), 0);
       expect(counts).toMatchObject({ depth: 7, generated: 1234, distinct: 1234, queue: 0 });
     },
   );
 });
 
-describe('lines that the spec did not print', () => {
-  it('are those of Java, and of the distributed server, before the version', () => {
+describe('printed output of the spec', () => {
+  it('excludes the lines that Java and the distributed server print at startup', () => {
     const reader = new TlcReader();
     const frames = new FrameReader((event) => reader.take(event));
     const java = 'OpenJDK 64-Bit Server VM warning: Sharing is not supported here';

@@ -26,7 +26,10 @@ const endless = (next: string, o: Partial<TlcOptions> = {}): Promise<TlcResult> 
 let folder: string;
 let tmpBefore: string | undefined;
 
-/** Runs stage under TMPDIR: what is left there afterwards was left by them. */
+/**
+ * TLC runs stage their files under TMPDIR. Each test gets its own, so that leftover files can be
+ * detected.
+ */
 beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), 'bisim-run-'));
   tmpBefore = process.env['TMPDIR'];
@@ -38,7 +41,7 @@ afterEach(async () => {
   await rm(folder, { recursive: true, force: true });
 });
 
-/** Programs whose command line names this test's folder. */
+/** Returns the TLC processes whose command line contains this test's folder. */
 async function processesHere(): Promise<string[]> {
   const { stdout } = await promisify(execFile)('ps', ['-eo', 'args']);
   return stdout.split('\n').filter((line) => line.includes(folder) && line.includes('tlc2.TLC'));
@@ -58,7 +61,7 @@ async function count(stream: AsyncIterable<Uint8Array>): Promise<number> {
 describe.skipIf(!hasJava)('runTlc', () => {
   beforeAll(presentJar);
 
-  it('checks a model, streams its graph, and leaves nothing', async () => {
+  it('checks a model, streams its graph, and leaves no files or processes', async () => {
     let bytes = 0;
     const dump = async (stream: AsyncIterable<Uint8Array>): Promise<void> => {
       bytes = await count(stream);
@@ -78,7 +81,8 @@ describe.skipIf(!hasJava)('runTlc', () => {
     expect(bytes).toBeGreaterThan(500);
     const given = result.command.join(' ');
     expect(given).toMatch(/ -Xmx256m /);
-    // Folders of this run alone: two runs at once would unpack TLC's modules over each other.
+    // Each run needs its own folders, or concurrent runs would unpack TLC's modules over each
+    // other.
     for (const flag of ['-Djava.io.tmpdir=', '-metadir ']) {
       expect(given.split(flag)[1]?.startsWith(join(folder, 'bisim-tlc-'))).toBe(true);
     }
@@ -87,37 +91,37 @@ describe.skipIf(!hasJava)('runTlc', () => {
 
   it.each([
     [
-      'an invariant',
+      'an invariant violation',
       'SPECIFICATION Spec\nINVARIANT BelowInv',
       { kind: 'invariant', property: 'BelowInv' },
       4,
     ],
     [
-      'an invariant at once',
+      'an invariant violation in the initial state',
       'SPECIFICATION Spec\nINVARIANT PositiveInv',
       { kind: 'invariant', property: 'PositiveInv' },
       1,
     ],
     [
-      'an action property',
+      'an action property violation',
       'SPECIFICATION Spec\nPROPERTY UpProp',
       { kind: 'action-property', property: 'UpProp' },
       5,
     ],
     [
-      'liveness, going round',
+      'a liveness violation with a cycle',
       'SPECIFICATION Spec\nPROPERTY ReachProp',
       { kind: 'liveness', lasso: 5 },
       7,
     ],
     [
-      'liveness, standing still',
+      'a liveness violation with stuttering',
       'SPECIFICATION StopSpec\nPROPERTY ReachProp\nCHECK_DEADLOCK FALSE',
       { kind: 'liveness', lasso: 'stuttering' },
       3,
     ],
     ['deadlock', 'SPECIFICATION StopSpec', { kind: 'deadlock' }, 3],
-    ['an Assert', 'INIT Init\nNEXT Boom', { kind: 'assert' }, 3],
+    ['a failed Assert', 'INIT Init\nNEXT Boom', { kind: 'assert' }, 3],
   ])('finds %s', async (_what, cfg, expected, steps) => {
     const result = await kinds(cfg);
     expect(result).toMatchObject({ verdict: 'violation', ...expected });
@@ -141,7 +145,7 @@ describe.skipIf(!hasJava)('runTlc', () => {
     });
   });
 
-  it('names what is wrong with a cfg, even one TLC cannot read', async () => {
+  it('reports what is wrong with a cfg, even if TLC cannot parse it', async () => {
     expect(await kinds('', { cfg: 'SPECIFICATION Spec\n' })).toMatchObject({
       verdict: 'error',
       kind: 'config',
@@ -155,12 +159,12 @@ describe.skipIf(!hasJava)('runTlc', () => {
     });
   });
 
-  it('hands out what the spec prints', async () => {
+  it('returns what the spec prints', async () => {
     const result = await kinds('INIT Init\nNEXT Shout\nCHECK_DEADLOCK FALSE');
     expect(result.prints).toEqual(['<<"shout", 0>>', '<<"shout", 1>>']);
   });
 
-  it('finds and removes what TLC writes below a temporary folder of any name', async () => {
+  it("finds and removes TLC's files in a temporary folder with special characters in its name", async () => {
     const temporary = join(folder, `a,b; c:d=e%f#g'é`);
     await mkdir(temporary);
     process.env['TMPDIR'] = temporary;
@@ -171,7 +175,7 @@ describe.skipIf(!hasJava)('runTlc', () => {
     expect(await readdir(folder)).toHaveLength(1);
   });
 
-  it('counts as ever under a Java of another language', async () => {
+  it('parses counts correctly when Java has a different locale', async () => {
     const { path } = await findJava();
     const home = join(folder, 'home', 'bin');
     await mkdir(home, { recursive: true });
@@ -199,7 +203,7 @@ describe.skipIf(!hasJava)('runTlc', () => {
     }
   });
 
-  it('gives each behaviour of a simulation', async () => {
+  it('returns each behaviour of a simulation', async () => {
     const mode = { simulate: { num: 3, depth: 4, seed: 1, traces: true } };
     const result = await kinds('SPECIFICATION Spec', { mode });
     expect(result.verdict).toBe('ok');
@@ -211,7 +215,7 @@ describe.skipIf(!hasJava)('runTlc', () => {
     expect(Buffer.from(result.traceFiles[0]!.bytes).toString()).toContain('STATE_4');
   });
 
-  it('copies no class files beside a spec, and no other file', async () => {
+  it('does not stage class files or other files that are next to the spec', async () => {
     const beside = join(folder, 'spec');
     await mkdir(beside);
     const module = join(beside, 'Look.tla');
@@ -230,13 +234,13 @@ describe.skipIf(!hasJava)('runTlc', () => {
     expect(staged.sort()).toEqual(['Look.cfg', 'Look.tla']);
   });
 
-  it('ends a run over its time', async () => {
+  it('stops a run that exceeds its timeout', async () => {
     const result = await endless('Next', { timeoutMs: 3_000 });
     expect(result).toMatchObject({ verdict: 'unknown', kind: 'timeout' });
     await expectNothingLeft();
   });
 
-  it('says when the memory was too small', async () => {
+  it('reports when TLC runs out of memory', async () => {
     const result = await endless('Grow', { memoryMb: 32 });
     expect(result).toMatchObject({
       verdict: 'unknown',
@@ -246,7 +250,7 @@ describe.skipIf(!hasJava)('runTlc', () => {
     await expectNothingLeft();
   });
 
-  it('ends when told to', async () => {
+  it('stops when aborted', async () => {
     const abort = new AbortController();
     const dump = async (stream: AsyncIterable<Uint8Array>): Promise<void> => {
       for await (const _chunk of stream) abort.abort();
@@ -256,13 +260,13 @@ describe.skipIf(!hasJava)('runTlc', () => {
     await expectNothingLeft();
   });
 
-  it('does not start when told to end before', async () => {
+  it('does not start if it was already aborted', async () => {
     const result = await endless('Next', { signal: AbortSignal.abort() });
     expect(result.kind).toBe('interrupted');
     await expectNothingLeft();
   });
 
-  it('ends TLC when the reader of the graph fails, and passes the failure on', async () => {
+  it('stops TLC and rethrows the error if the graph reader fails', async () => {
     const dump = async (stream: AsyncIterable<Uint8Array>): Promise<void> => {
       for await (const _chunk of stream) throw new Error('the reader failed');
     };
@@ -270,7 +274,7 @@ describe.skipIf(!hasJava)('runTlc', () => {
     await expectNothingLeft();
   });
 
-  it('does not wait for a graph that TLC never began to write', async () => {
+  it('does not wait for a graph that TLC never started to write', async () => {
     let bytes = -1;
     const dump = async (stream: AsyncIterable<Uint8Array>): Promise<void> => {
       bytes = await count(stream);
@@ -281,7 +285,7 @@ describe.skipIf(!hasJava)('runTlc', () => {
     expect(bytes).toBe(0);
   });
 
-  it('dies of Ctrl-C with its JVM and leaves nothing', async () => {
+  it('kills its JVM on Ctrl-C, and leaves no files or processes', async () => {
     const script = join(folder, 'script.ts');
     const run = fileURLToPath(new URL('../../../conformance/tlc/run.ts', import.meta.url));
     await writeFile(
@@ -303,7 +307,7 @@ await runTlc({
     child.kill('SIGINT');
     const [code, signal] = await once(child, 'exit');
     expect([code, signal]).toEqual([null, 'SIGINT']);
-    // It killed its JVM and waited for nothing more.
+    // The script killed its JVM but did not wait for it to exit, so poll.
     await expect.poll(processesHere, { timeout: 20_000 }).toEqual([]);
     expect((await readdir(folder)).filter((name) => name.startsWith('bisim-'))).toEqual([]);
   });

@@ -1,4 +1,4 @@
-/** What SANY warns of while it accepts a spec. */
+/** Tests the parsing of the warnings that SANY prints for a spec. */
 import { describe, expect, it } from 'vitest';
 import { SanyMessages } from '../../../conformance/tlc/sanyMessages.ts';
 
@@ -8,8 +8,8 @@ function warningsOf(text: string): readonly string[] {
   return messages.warnings();
 }
 
-describe('warnings of SANY', () => {
-  it('tells of PlusCal that changed since its translation, one message a module', () => {
+describe('SANY warnings', () => {
+  it('report PlusCal that changed since its translation, with one message per module', () => {
     const said = `Parsing file /w/Pump.tla
 !! WARNING: The PlusCal algorithm in module Pump has changed since its last translation.
 !! WARNING: The TLA+ translation in module Pipe has changed since its last translation.
@@ -23,7 +23,7 @@ Semantic processing of module Naturals`;
     ]);
   });
 
-  it('names the place of each, and joins its lines', () => {
+  it('have a location, and are joined into one line', () => {
     const said = `Semantic processing of module Top
 Semantic errors in global context:
 
@@ -47,7 +47,7 @@ Something else.
     ]);
   });
 
-  it('leaves errors to those who tell them, and keeps the warnings beside them', () => {
+  it('exclude errors, but include the warnings printed with them', () => {
     const said = `Semantic errors:
 
 *** Errors: 1
@@ -70,7 +70,7 @@ This duplicates the one at line 3, col 1 to line 3, col 6 of module Low.
     expect(warningsOf('***Parse Error***\nWas expecting "X"\n\nResidual stack trace')).toEqual([]);
   });
 
-  it('reads the words of newer versions', () => {
+  it('are recognized in the format of newer versions', () => {
     const said = `Labels added.
 Warnings (1) during syntax parsing of Counter:
 

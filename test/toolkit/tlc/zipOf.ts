@@ -1,10 +1,10 @@
-/** A small zip archive, as `jar` writes them. */
+/** Builds a small zip archive in the format that `jar` writes. */
 import { crc32, deflateRawSync } from 'node:zlib';
 
 interface Entry {
   readonly name: string;
   readonly text: string;
-  /** Kept as it is, not deflated. */
+  /** Whether the entry is stored uncompressed instead of deflated. */
   readonly stored?: boolean;
 }
 

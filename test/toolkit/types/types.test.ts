@@ -1,6 +1,7 @@
 /**
- * `bisim types`: what it makes of specs compiles under --strict, accepts every state of the model's
- * graph and refuses corrupted ones; a binding that lacks an action does not compile.
+ * Tests the output of `bisim types`. It compiles under --strict, its schemas accept every state of
+ * the model's graph and reject corrupted states, and a binding that lacks an action does not
+ * compile.
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -22,7 +23,10 @@ import type { TlaValue } from '../../../conformance/value/value.ts';
 const repository = fileURLToPath(new URL('../../..', import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), 'bisim-types-'));
 symlinkSync(join(repository, 'node_modules'), join(folder, 'node_modules'));
-/** What generated files take from the toolkit, and no more: all of it takes seconds to load. */
+/**
+ * A module that exports only what the generated files import, because loading the whole toolkit
+ * takes seconds.
+ */
 const entry = join(folder, 'toolkit.ts');
 const inToolkit = (path: string): string => join(repository, 'conformance', path);
 writeFileSync(
@@ -70,7 +74,7 @@ beforeAll(async () => {
   }
 }, 120_000);
 
-/** By file: the compiler's complaints. */
+/** Compiles the files and returns the compiler errors for each path. */
 function compiled(paths: readonly string[]): Map<string, string> {
   const compilerOptions = {
     strict: true,
@@ -96,7 +100,10 @@ function compiled(paths: readonly string[]): Map<string, string> {
   return new Map(paths.map((path) => [path, errorsIn(path).join('\n')]));
 }
 
-/** Our own models have recorded graphs, which the tidy test keeps current; the others take TLC. */
+/**
+ * This repository's models have recorded graphs, which the tidy tests keep current. Other models
+ * need a TLC run.
+ */
 async function graphOf(spec: string, cfg: string): Promise<StateGraph> {
   const recorded = join(repository, dirname(spec), 'recorded', cfg.replace(/cfg$/, 'graph'));
   if (existsSync(recorded)) {
@@ -119,7 +126,7 @@ async function statesOf(spec: string, cfg: string): Promise<State[]> {
 }
 
 describe('the generated file', () => {
-  it('compiles under --strict, for each of the specs, and holds a binding to all actions', () => {
+  it('compiles under --strict for every spec, and requires a binding to implement all actions', () => {
     const binding = (name: string, actions: string): string => {
       const path = join(folder, `${name}.ts`);
       writeFileSync(
@@ -143,7 +150,7 @@ export const voting = defineBinding<number, VotingBinding<number>>({
     expect(said.get(wrong)).not.toBe('');
   }, 180_000);
 
-  it('lets a binding leave out the Terminating of PlusCal alone', async () => {
+  it("lets a binding omit PlusCal's Terminating action, but no other", async () => {
     writeFileSync(
       join(folder, 'Once.tla'),
       `---- MODULE Once ----
@@ -177,7 +184,7 @@ export const actions: Bound<string> = { ${actions} };\n`;
     expect(said.get(none)).toMatch(/Property 'A' is missing/);
   }, 60_000);
 
-  it('is laid out as prettier lays it out', async () => {
+  it('is formatted as Prettier would format it', async () => {
     const options = await resolveConfig(inToolkit('index.ts'));
     for (const { text } of made.values()) {
       expect(text).toBe(await format(text, { ...options, parser: 'typescript' }));
@@ -186,7 +193,7 @@ export const actions: Bound<string> = { ${actions} };\n`;
 });
 
 describe.each(subjects)('the schemas of %s', (name, spec, cfg, corrupted) => {
-  it('accept every state of the model, and none with a part that is not of its type', async () => {
+  it('accept every state of the model, and reject a mistyped, extra or missing variable', async () => {
     const module = await loadModule(made.get(name)!.path);
     const state = module['state'] as z.ZodType<State>;
     const states = await statesOf(spec, cfg);

@@ -103,13 +103,13 @@ describe('parse', () => {
     ['{'.repeat(5000), 'depth'],
     ['<<'.repeat(5000), 'depth'],
     ['('.repeat(5000), 'depth'],
-  ])('refuses %s with code %s', (text, code) => {
+  ])('rejects %s with code %s', (text, code) => {
     const table = new ValueTable();
     expect(codeOf(() => table.parse(text))).toBe(code);
     expect(table.format(table.parse('<<1, {2}>>'))).toBe('<<1, {2}>>');
   });
 
-  it('reads what is nested 1000 deep', () => {
+  it('reads a value that is nested 1000 levels deep', () => {
     const text = `${'{'.repeat(1000)}1${'}'.repeat(1000)}`;
     const table = new ValueTable();
     const id = table.parse(text);
@@ -117,7 +117,7 @@ describe('parse', () => {
     expect(table.intern(table.value(id))).toBe(id);
   });
 
-  it('throws nothing but ValueError, whatever the text', () => {
+  it('throws only ValueError for any text', () => {
     const table = new ValueTable();
     const token = fc.constantFrom(
       ...'{}[]()<>,"\\:@|-. a1\n',
@@ -144,7 +144,7 @@ describe('parse', () => {
     );
   });
 
-  it('refuses or reads each cut and each changed byte of a long value, and stays usable', () => {
+  it('stays usable after parsing every truncation and single-character change of a value', () => {
     const table = new ValueTable();
     const text = '{[a |-> <<1, -2>>, b |-> (a1 :> {} @@ a2 :> "x\\\\y")], [c |-> 1..3]}';
     const id = table.parse(text);
@@ -159,7 +159,7 @@ describe('parse', () => {
 });
 
 describe('intern', () => {
-  it('gives equal values one number and one text, in whatever form they come', () => {
+  it('gives equal values the same ID and text, regardless of their representation', () => {
     fc.assert(
       fc.property(anyValue, (value) => {
         const table = new ValueTable();
@@ -176,7 +176,7 @@ describe('intern', () => {
     );
   });
 
-  it('gives different values different numbers', () => {
+  it('gives different values different IDs', () => {
     fc.assert(
       fc.property(anyValue, anyValue, (a, b) => {
         const table = new ValueTable();
@@ -187,7 +187,7 @@ describe('intern', () => {
     );
   });
 
-  it('tells apart what only looks alike', () => {
+  it('distinguishes values that only look alike', () => {
     const table = new ValueTable();
     const alike: TlaValue[] = [
       1,
@@ -208,7 +208,7 @@ describe('intern', () => {
     expect(new Set(alike.map((value) => table.intern(value))).size).toBe(alike.length);
   });
 
-  it('makes the empty function, record and sequence one value', () => {
+  it('treats the empty function, record and sequence as one value', () => {
     const table = new ValueTable();
     expect(table.intern({})).toBe(table.intern([]));
     expect(table.intern(new Map())).toBe(table.intern([]));
@@ -241,7 +241,7 @@ describe('intern', () => {
       ]),
       'duplicate-key',
     ],
-  ])('refuses %s', (_, value, code) => {
+  ])('rejects %s', (_, value, code) => {
     const table = new ValueTable();
     expect(codeOf(() => table.intern([1, value as TlaValue]))).toBe(code);
     expect(table.format(table.intern([1, 2]))).toBe('<<1, 2>>');
@@ -249,7 +249,7 @@ describe('intern', () => {
 });
 
 describe('value', () => {
-  it('is frozen all the way down', () => {
+  it('is deeply frozen', () => {
     const table = new ValueTable();
     const value = table.value(table.parse('[s |-> {1}, f |-> (a1 :> <<1>>), q |-> <<{}>>]')) as {
       s: Set<number>;
@@ -269,7 +269,7 @@ describe('value', () => {
     expect(new Set([...value.s, 2])).toEqual(new Set([1, 2]));
   });
 
-  it('refuses numbers the table never gave out', () => {
+  it('rejects IDs that the table never issued', () => {
     const table = new ValueTable();
     for (const id of [-1, 1e9, NaN, 0.5]) {
       expect(() => table.value(id)).toThrow(RangeError);
@@ -279,20 +279,20 @@ describe('value', () => {
 });
 
 describe('modelValue', () => {
-  it('gives one object per name, recognised by its brand', () => {
+  it('returns one object per name, recognised by its brand', () => {
     expect(modelValue('a1')).toBe(modelValue('a1'));
     expect(isModelValue(modelValue('a1'))).toBe(true);
     expect(isModelValue({ name: 'a1' })).toBe(false);
     expect(`${String(modelValue('a1'))}`).toBe('a1');
   });
 
-  it.each(['', '1', 'a b', 'TRUE', 'é', '"a"'])('refuses the name %j', (name) => {
+  it.each(['', '1', 'a b', 'TRUE', 'é', '"a"'])('rejects the name %j', (name) => {
     expect(codeOf(() => modelValue(name))).toBe('not-a-value');
   });
 });
 
 describe('memo', () => {
-  it('computes once per argument, freezes the result, and keeps its value right', () => {
+  it('computes once per argument, and returns a frozen result that interns correctly', () => {
     const table = new ValueTable();
     let calls = 0;
     const view = memo((s: { n: number }) => {
@@ -310,7 +310,7 @@ describe('memo', () => {
     expect(new ValueTable().format(new ValueTable().intern(true))).toBe('TRUE');
   });
 
-  it('copies a frozen holder of a Set rather than leave the Set open', () => {
+  it('copies a frozen object that contains a Set instead of leaving the Set mutable', () => {
     const held = new Set([1]);
     const view = memo(() => Object.freeze({ held }));
     const result = view({});

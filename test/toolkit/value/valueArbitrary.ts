@@ -1,4 +1,7 @@
-/** Arbitrary TLA+ values in JavaScript form, and the other forms that must count as equal to them. */
+/**
+ * Generates arbitrary TLA+ values in JavaScript form, and alternative representations that must
+ * compare equal to them.
+ */
 import fc from 'fast-check';
 import { modelValue, type TlaValue } from '../../../conformance/value/value.ts';
 
@@ -44,7 +47,10 @@ export const anyValue: fc.Arbitrary<TlaValue> = fc.letrec<{ value: TlaValue }>((
   ),
 })).value;
 
-/** The same value in another form: fields, elements and pairs reversed, functions as Maps. */
+/**
+ * Returns an equal value in a different representation: fields, elements and pairs are reversed,
+ * and functions become Maps.
+ */
 export function otherForm(value: TlaValue): TlaValue {
   if (typeof value === 'number') return BigInt(value);
   if (Array.isArray(value)) {
