@@ -1,4 +1,7 @@
-/** What a run was given and began with is held to the spec like its steps, whoever judges them. */
+/**
+ * Tests that the constants and the initial state in a recording's header are checked against the
+ * spec, just like its steps.
+ */
 import { writeFileSync } from 'node:fs';
 import { afterAll, describe, expect, it } from 'vitest';
 import { specFiles } from '../../../conformance/model/specFiles.ts';
@@ -33,12 +36,12 @@ async function validated(heads: readonly Line[]): Promise<ValidateOutcome> {
 }
 
 describe.skipIf(!hasJava)('a recorded run', () => {
-  it('is none of a spec that assumes other constants', async () => {
+  it('is refused if its constants violate an ASSUME of the spec', async () => {
     expect((await validated([{ constants: { Size: 4 } }])).verdict).toBe('ok');
     await expect(validated([{ constants: { Size: 7 } }])).rejects.toThrow(/Assumption .* is false/);
   });
 
-  it('is rejected where two processes tell its beginning apart', async () => {
+  it('is rejected if two processes disagree about the initial state', async () => {
     const state = (sweets: number): Line => ({ state: { sweets } });
     expect((await validated([state(1), state(1)])).verdict).toBe('ok');
     expect((await validated([state(0), state(1)])).verdict).toBe('violation');

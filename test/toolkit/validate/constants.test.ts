@@ -1,6 +1,6 @@
 /**
- * Runs that say what the spec's constants were, ticks of a clock that nobody waits for, and queues
- * that lose their beginning: what recordings of a real system need beyond those of a model.
+ * Tests features that recordings of real systems need: constants that come from the recording
+ * instead of the cfg, and optional events such as clock ticks.
  */
 import { afterAll, describe, expect, it } from 'vitest';
 import { createRecorder, change, modelValue } from '../../../conformance/recorder.ts';
@@ -14,7 +14,7 @@ afterAll(() => recordings.remove());
 
 const [s1, s2, s3] = ['s1', 's2', 's3'].map(modelValue);
 
-/** Ballot 7 and server s3 are none of the cfg's. */
+/** Records a run with ballot 7, which the cfg's constants do not include. */
 function run(name: string, constants?: RecordedValues): string {
   const file = recordings.path(name);
   const recorder = createRecorder({ file, process: 'p', ...(constants && { constants }) });
@@ -26,7 +26,7 @@ function run(name: string, constants?: RecordedValues): string {
 }
 
 describe.skipIf(!hasJava)('validate', () => {
-  it('takes the constants of a run from its recording, each run its own', async () => {
+  it('takes the constants of each run from its own recording', async () => {
     const servers = { Servers: new Set([s1!]), Ballots: new Set([7]) };
     const files = [
       run('own', servers),
@@ -43,7 +43,7 @@ describe.skipIf(!hasJava)('validate', () => {
     expect(outcome.knownBad).toEqual({ rejected: 3, total: 3 });
   });
 
-  it('refuses a constant that the spec does not have, and one that two processes tell apart', async () => {
+  it('refuses an undeclared constant, and a constant on which two processes disagree', async () => {
     const model = await votingModel();
     const strange = run('strange', { Voters: 3 });
     await expect(validateTraces(model, [strange])).rejects.toThrow('Voters is not a constant');
@@ -56,7 +56,7 @@ describe.skipIf(!hasJava)('validate', () => {
     await expect(validateTraces(model, files)).rejects.toThrow('differ in the constant Ballots');
   });
 
-  it('passes over an optional event where the spec does not allow it, and nowhere else', async () => {
+  it('skips an optional event only if the spec does not allow it', async () => {
     const file = recordings.path('optional');
     const constants = { Servers: new Set([s1!, s2!, s3!]) };
     const recorder = createRecorder({ file, process: 'p', constants });
@@ -65,7 +65,7 @@ describe.skipIf(!hasJava)('validate', () => {
     recorder.record('Answer', { s: s1!, b: 1 });
     recorder.record('Choose', {}, {});
     recorder.record('Answer', { s: s2!, b: 1 });
-    // Now there is a quorum: nothing would be a lie.
+    // There is now a quorum, so Choose is enabled and an event that changes nothing is wrong.
     recorder.record('Choose', {}, {});
     recorder.close();
     const model = await votingModel({ hidden: ['msgs'], optional: ['Choose'] });

@@ -1,4 +1,7 @@
-/** Two-phase commit, judged step by step as its code runs. */
+/**
+ * Tests the step oracle, which checks each step of running code against the spec, mostly on
+ * two-phase commit.
+ */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
@@ -29,7 +32,7 @@ describe.skipIf(!hasJava)('an oracle', () => {
     expect(oracle.step(voted, decide(voted, 'abort')!).action).toBe('Abort');
   });
 
-  it('says which place of the spec refuses a step', () => {
+  it('reports the location of the conjunct that rejects a step', () => {
     const start = begin(['rm1', 'rm2', 'rm3']);
     const tooEarly: System = {
       ...start,
@@ -43,7 +46,7 @@ describe.skipIf(!hasJava)('an oracle', () => {
     );
   });
 
-  it('is a matcher of vitest', () => {
+  it('works as a Vitest matcher', () => {
     const start = begin(['rm1', 'rm2', 'rm3']);
     const prepared = prepare(start, 'rm1')!;
     expect([start, prepared]).toBeStepOf(oracle);
@@ -59,7 +62,7 @@ describe.skipIf(!hasJava)('an oracle', () => {
     expect(() => expect([start]).not.toBeStepOf(oracle)).toThrow('expected a step');
   });
 
-  it('knows each action that fits a step, and no other name', async () => {
+  it('accepts every action that matches a step, and throws for an unknown action name', async () => {
     const model = join(folder, 'Twice.cfg');
     await writeFile(model, 'INIT Init\nNEXT Next\n');
     const actions = "Give == x = 1 /\\ x' = 0\nReset == x' = 0\nNext == Give \\/ Reset";
@@ -74,7 +77,7 @@ describe.skipIf(!hasJava)('an oracle', () => {
     expect(() => expect([1, 0]).not.toBeStepOf(twice, 'Gvie')).toThrow('has no action Gvie');
   });
 
-  it('judges nothing by constants that the spec is not meant for', async () => {
+  it('refuses constants that violate an ASSUME of the spec', async () => {
     const model = join(folder, 'Few.cfg');
     await writeFile(model, 'INIT Init\nNEXT Next\nCONSTANTS N = 1\n');
     const assuming = 'EXTENDS Naturals\nCONSTANT N\nASSUME\n  /\\ N \\in Nat\n  /\\ N > 1';
@@ -85,7 +88,7 @@ describe.skipIf(!hasJava)('an oracle', () => {
     );
   });
 
-  describe('of bad input', () => {
+  describe('with bad input', () => {
     let judge: StepOracle<unknown>;
     beforeAll(async () => {
       const model = join(folder, 'Slow.cfg');
@@ -100,16 +103,16 @@ describe.skipIf(!hasJava)('an oracle', () => {
       judge = await createOracle({ spec, model, view }, { from: folder, timeoutMs: 100 });
     });
 
-    it('ends a step that takes for ever, and judges the next', () => {
+    it('times out on a slow step, and still checks the next one', () => {
       expect(() => judge.step(80, 1)).toThrow(/^Grow \(Slow\.tla:7\): .*more time/);
       expect(judge.step(6, 8).action).toBe('Grow');
     });
 
-    it('refuses a step behind whose false guard stands what takes for ever', () => {
+    it('rejects a step with a false guard without evaluating the slow expression after it', () => {
       expect(() => judge.step(95, 1)).toThrow(StepRefused);
     });
 
-    it('reads what stands beside a cycle a few times, and what stands twice as it is', () => {
+    it('detects a cyclic value after few reads, and accepts a value that is merely shared', () => {
       let reads = 0;
       const cycle = {
         get log(): number {
@@ -126,7 +129,7 @@ describe.skipIf(!hasJava)('an oracle', () => {
       expect(() => judge.step(95, nested([twice, [twice]], 20))).toThrow('95 compared with');
     });
 
-    it('names the variable that holds no value', () => {
+    it('names the variable that does not hold a TLA+ value', () => {
       const cycle: unknown[] = [];
       cycle.push({ cycle });
       expect(() => judge.step(1, cycle)).toThrow(/^x: a value that contains itself/);
@@ -134,7 +137,7 @@ describe.skipIf(!hasJava)('an oracle', () => {
     });
   });
 
-  it('wants all variables', async () => {
+  it('refuses a binding that hides a variable', async () => {
     const hiding = { ...twoPhase, hidden: ['votes'] };
     await expect(createOracle(hiding, { from })).rejects.toThrow(/hides votes/);
   });

@@ -1,4 +1,4 @@
-/** What the engine takes of the time that validation has, whatever it is given. */
+/** Tests how the engine stays within its share of the time and step limits of trace validation. */
 import { writeFileSync } from 'node:fs';
 import { afterAll, afterEach, expect, it, vi } from 'vitest';
 import { specFiles } from '../../../conformance/model/specFiles.ts';
@@ -13,7 +13,7 @@ const recordings = new Recordings();
 afterAll(() => recordings.remove());
 afterEach(() => vi.restoreAllMocks());
 
-/** Each step may hide sixty others. */
+/** Each step has sixty possible updates of the hidden variable. */
 const spec = `---- MODULE Wide ----
 EXTENDS Naturals
 VARIABLES n, hidden
@@ -28,7 +28,10 @@ const run = (name: string, values: readonly number[]): string =>
 
 type Limits = { readonly timeoutMs: number; readonly stepsMax: number };
 
-/** How many of the runs with these values the engine accepts. */
+/**
+ * Returns a function that counts how many runs the engine decides. Each run is given as its
+ * successive values of `n`.
+ */
 async function accepting(): Promise<(limits: Limits, ...runs: number[][]) => Promise<number>> {
   writeFileSync(recordings.path('Wide.tla'), spec);
   writeFileSync(recordings.path('Wide.cfg'), 'INIT Init\nNEXT Next\n');
@@ -49,9 +52,10 @@ async function accepting(): Promise<(limits: Limits, ...runs: number[][]) => Pro
 const short = [1, 2];
 const wrong = [1, 2, 3, 4, 5, 6, 7, 8, 9, 99];
 
-it.skipIf(!hasJava)('shares its time, so a hard run does not starve the others', async () => {
+it.skipIf(!hasJava)('divides its time among runs, so that a hard run does not starve the others', async () => {
   const accepted = await accepting();
-  // A clock of looks at it: 100 of them are all the time there is.
+  // A fake clock that advances 1 ms per read. The engine gets half of the timeout, so 100 reads use
+  // up its time.
   let looks = 0;
   vi.spyOn(performance, 'now').mockImplementation(() => ++looks);
   const limits = { timeoutMs: 200, stepsMax: 1_000_000 };
@@ -61,7 +65,8 @@ it.skipIf(!hasJava)('shares its time, so a hard run does not starve the others',
 
 it.skipIf(!hasJava)('shortens a corrupted copy that it cannot reject in time', async () => {
   const accepted = await accepting();
-  // The run fits at once; of its copy all that may be hidden is to be looked at.
+  // The run matches immediately, but rejecting its corrupted copy requires a search of all hidden
+  // states.
   expect(await accepted({ timeoutMs: 60_000, stepsMax: 1_000 }, short)).toBe(1);
   expect(await accepted({ timeoutMs: 60_000, stepsMax: 10 }, short)).toBe(1);
 });

@@ -1,4 +1,4 @@
-/** Validation of logs that are still being written. */
+/** Tests the validation of logs that are still being written. */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { appendFileSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
@@ -28,7 +28,7 @@ afterAll(() => toy.remove());
 const spec = 'specs/Lock.tla';
 const log = join(toy.root, 'log');
 
-// A new cache would have to prepare the JVM again.
+// Uses the shared cache, because a new one would have to prepare the JVM again.
 const run = (args: readonly string[]): Promise<CliResult> =>
   commandHere(toy, args, { BISIM_CACHE: new Cache().folder });
 
@@ -122,7 +122,7 @@ describe.skipIf(!hasJava)('following a log', () => {
     },
   );
 
-  it('is inconclusive at the time limit', async () => {
+  it('is inconclusive when the time limit is reached', async () => {
     writeFileSync(log, '');
     const { verdict, problems } = await follow(log, { timeoutMs: 300 });
     expect(verdict).toBe('unknown');
@@ -138,7 +138,7 @@ describe.skipIf(!hasJava)('following a log', () => {
     ['lines that contradict their times', 'unknown', [during(ask, 5, 6), during(grant, 1, 2)]],
     ['events that fit in another order', 'unknown', [during(grant, 2, 3), during(ask, 1, 4)]],
     ['invalid sequential events', 'violation', [during(grant, 1, 2), during(ask, 3, 4)]],
-  ])('through a pipe with %s gives %s', async (_, verdict, events) => {
+  ])('through a pipe with %s gives the verdict %s', async (_, verdict, events) => {
     expect((await followPipe(lines(header, ...events))).verdict).toBe(verdict);
   });
 
@@ -160,7 +160,7 @@ describe.skipIf(!hasJava)('following a log', () => {
     await expect(followPipe(content)).rejects.toThrow(message);
   });
 
-  it('reports on standard input after Ctrl-C', async () => {
+  it('prints a report for standard input after Ctrl-C', async () => {
     const cli = fileURLToPath(new URL('../../../dist/conformance/cli.js', import.meta.url));
     const child = spawn(process.execPath, [cli, 'validate', spec, '-', '--json'], {
       cwd: toy.root,
@@ -179,7 +179,7 @@ describe.skipIf(!hasJava)('following a log', () => {
     });
   });
 
-  it('runs the mapping in the manual', async () => {
+  it('runs the example mapping from the manual', async () => {
     const page = readFileSync(new URL('../../../docs/bisim/logs.md', import.meta.url), 'utf8');
     const block = (language: string): string =>
       page.split(`\`\`\`${language}\n`)[1]!.split('```')[0]!;

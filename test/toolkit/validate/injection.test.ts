@@ -1,6 +1,7 @@
 /**
- * Recordings come from anywhere: whatever their strings, names and numbers are, they stay data. A
- * spec that takes any string for a key and a value is held to recordings of hostile ones.
+ * Recordings are untrusted, so their strings, names and numbers must always be treated as data.
+ * These tests check recordings with hostile strings against a spec that accepts any string as a key
+ * or value.
  */
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { afterAll, describe, expect, it } from 'vitest';
@@ -41,8 +42,8 @@ async function anyBound(): Promise<BoundModel> {
   return boundModel({ name: 'any', ...spec, ...nothing }, { path, from: recordings.folder });
 }
 
-describe.skipIf(!hasJava)('recordings that no one can trust', () => {
-  it('mean what they say, whatever stands in their strings and field names', async () => {
+describe.skipIf(!hasJava)('untrusted recordings', () => {
+  it('preserve any characters in their strings and field names', async () => {
     const files = hostile.map((text, i) => {
       const file = recordings.path(`hostile-${i}`);
       const recorder = createRecorder({ file, process: 'p' });
@@ -58,7 +59,7 @@ describe.skipIf(!hasJava)('recordings that no one can trust', () => {
     expect(outcome.traces).toHaveLength(hostile.length);
   });
 
-  it('show their strings as they are in the reason of a rejection', async () => {
+  it('have their strings shown correctly in the reason for a rejection', async () => {
     const file = recordings.path('shown');
     const recorder = createRecorder({ file, process: 'p' });
     recorder.record('Field', { k: '日', v: '"\\😀' }, { x: { 日: 'no' } });
@@ -70,7 +71,7 @@ describe.skipIf(!hasJava)('recordings that no one can trust', () => {
     });
   });
 
-  it('are refused where they name what the spec lacks', async () => {
+  it('are refused if they use a name that the spec does not declare', async () => {
     const cases = {
       'A /\\ FALSE': { action: 'Ask(1) /\\ TRUE', args: {} },
       'no parameter': { action: 'Ask', args: { 'b |-> 1': 1 } },
@@ -91,7 +92,7 @@ describe.skipIf(!hasJava)('recordings that no one can trust', () => {
     }
   });
 
-  it('are refused where they are no recordings at all', async () => {
+  it('are refused if the file is missing or is not a recording', async () => {
     const bound = await votingModel();
     mkdirSync(recordings.path('folder'));
     symlinkSync(recordings.path('nowhere'), recordings.path('dangling'));

@@ -1,4 +1,4 @@
-// A message-passing spec as people write them, checked by the engine, by TLC and event by event.
+// Tests a typical message-passing spec with the engine, with TLC, and with incremental validation.
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -72,7 +72,7 @@ const stored = [
 ];
 const state = { net: [], votes: { '#set': [] }, chief: 'c', log: { a: [], b: [], c: [] }, done: 3 };
 
-/** Each run whose name does not start with "good" is wrong in its last event. */
+/** Every run whose name does not start with "good" has an invalid last event. */
 const runs = {
   droppedVote: [...counted, step('Lead', { n: 'a' })],
   inventedAck: [...stored, step('Receive', { m: { type: 'ack', from: 'b', upTo: 2 } })],
@@ -140,7 +140,7 @@ function expectVerdicts({ traces }: ValidateOutcome, judge: string): void {
   );
 }
 
-/** The engine refuses it, which leaves every run to TLC. */
+/** The engine does not support this assumption, so TLC validates every run. */
 const tlcOnly = 'ASSUME TLCSet(999, 0)';
 
 describe.skipIf(!hasJava)('a message-passing spec', () => {
@@ -214,7 +214,7 @@ describe.skipIf(!hasJava)('a message-passing spec', () => {
       [{ state: { chief: 'c' } }, ...votes],
       { differences: [{ variable: 'chief', recorded: '"c"', expected: '"none"' }] },
     ],
-  ])('has TLC explain %s', async (_, run, rejection) => {
+  ])('has TLC explain the rejection of %s', async (_, run, rejection) => {
     const { traces } = await validated({ run }, tlcOnly);
     expect(traces).toMatchObject([{ verdict: 'rejected', judgedBy: 'tlc', rejection }]);
   });
@@ -231,7 +231,7 @@ describe.skipIf(!hasJava)('a message-passing spec', () => {
       'violation',
     ],
     ['vacuous', [step('stutter', {}, { log: part({}) })], [], 'unknown'],
-  ])('has the same result event by event: %s', async (name, run, silent, verdict) => {
+  ])('has the same result with incremental validation: %s', async (name, run, silent, verdict) => {
     const bound = { ...(await written({ [name]: run })), silent };
     const batch = await validateTraces(bound, [name], { from: folder });
     const { matched, rejection } = batch.traces[0]!;
@@ -257,7 +257,7 @@ describe.skipIf(!hasJava)('a message-passing spec', () => {
     ]);
   });
 
-  it('reports an error of the spec as such, without hiding the rejection of another run', async () => {
+  it('reports an evaluation error in the spec without hiding the rejection of another run', async () => {
     const broken = [{ state: { done: 9 }, snapshot: true }, step('Broken')];
     const message = /error in the spec.*Chief.tla:27:31/;
     await expect(validated({ broken })).rejects.toThrow(message);
@@ -270,7 +270,7 @@ describe.skipIf(!hasJava)('a message-passing spec', () => {
     });
   });
 
-  it('reports how little a run covered', async () => {
+  it('reports the actions, variables and arguments that a run covered', async () => {
     const { coverage } = await validated({
       run: [votes[0]!, step('Receive', {}, { net: { '#size': 0 } })],
     });
@@ -289,7 +289,7 @@ describe.skipIf(!hasJava)('a message-passing spec', () => {
     await expect(validated({ run: [step('Vote', {}, changed)] })).rejects.toThrow(message);
   });
 
-  it('does not take an action for its use as a helper, and tests an infinite Init', async () => {
+  it('does not match an action where it is only called as a helper, and handles an infinite Init', async () => {
     await written({
       own: [{ state: { x: 4 } }, step('Bump', {}, { x: 5, y: 0 })],
       helper: [{ state: { x: 4 } }, step('Bump', {}, { x: 6 })],
@@ -348,7 +348,7 @@ describe.skipIf(!hasJava)('a spec with model values, conditions and assertions',
     );
   });
 
-  it('refuses unknown arguments in ITF, except for the picks of Quint, which it lists', async () => {
+  it('refuses unknown arguments in ITF, but only notes unknown Quint picks', async () => {
     const bound = await withWorker({});
     const validate = async (call: Line): Promise<ValidateOutcome> => {
       const states = [{ queue: [] }, { queue: [], ...call }];
@@ -369,7 +369,7 @@ describe.skipIf(!hasJava)('a spec with model values, conditions and assertions',
     ['named', [add(), add()]],
     ['unnamed', [add(), { changed: { queue: [] } }]],
     ['snapshot', [{ state: { queue: [1] }, snapshot: true }, add(), add()]],
-  ])('rejects a failed Assert, also event by event: %s', async (name, run) => {
+  ])('rejects a failed Assert in both batch and incremental validation: %s', async (name, run) => {
     const bound = await withWorker({ [name]: run });
     const rejection = {
       event: { line: 3 },

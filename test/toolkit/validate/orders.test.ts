@@ -1,6 +1,6 @@
 /**
- * Recordings of several processes: what no message orders may have happened in any order, and a run is
- * rejected only where none of them is a behaviour of the spec.
+ * Tests recordings of several processes. Events that no message orders may have happened in any
+ * order, so a run is rejected only if none of those orders is a behaviour of the spec.
  */
 import { writeFileSync } from 'node:fs';
 import { afterAll, describe, expect, it } from 'vitest';
@@ -18,7 +18,7 @@ import { Recordings } from './voting.ts';
 const recordings = new Recordings();
 afterAll(() => recordings.remove());
 
-/** One at a time writes down how often anybody wrote. */
+/** The holder of a pen, which acts as a lock, increments a count of all writes. */
 const spec = `---- MODULE Pen ----
 EXTENDS Naturals
 VARIABLES holder, written
@@ -48,12 +48,15 @@ async function pen(change: Partial<Binding<unknown>> = {}, text = spec): Promise
 
 interface Turn {
   readonly process: string;
-  /** What it found written down, itself included. */
+  /** The count that the process recorded after its own write. */
   readonly written: number | string;
   readonly clocks: readonly [take: number, write: number, give: number];
 }
 
-/** Each process takes the pen once, writes and gives it back; nobody sends anybody anything. */
+/**
+ * Writes recordings in which each process takes the pen once, writes and gives it back, without
+ * sending any messages.
+ */
 function turns(run: string, all: readonly Turn[]): string[] {
   return all.map(({ process, written, clocks: [take, write, give] }) => {
     const args = { c: process };
@@ -91,8 +94,8 @@ async function validated(
   return Object.fromEntries(traces.map((trace) => [trace.name, trace]));
 }
 
-describe.skipIf(!hasJava)('recordings of processes that exchanged no message', () => {
-  it('are accepted where any order of them is a behaviour, whatever their clocks say', async () => {
+describe.skipIf(!hasJava)('recordings of concurrent processes', () => {
+  it('are accepted if some order of their events is a behaviour, regardless of their clocks', async () => {
     const files = [
       ...turns('equal', [
         { process: 'ann', written: 3, clocks: [1, 2, 3] },
@@ -110,10 +113,10 @@ describe.skipIf(!hasJava)('recordings of processes that exchanged no message', (
     expect(skewed).toMatchObject({ verdict: 'accepted', matched: 6 });
   });
 
-  it('are rejected where no order is, at the event that none passes', async () => {
+  it('are rejected if no order is a behaviour, at the event that no order gets past', async () => {
     const files = turns('torn', [
       { process: 'ann', written: 2, clocks: [1, 2, 3] },
-      // Nobody wrote the third.
+      // No process recorded a count of 3.
       { process: 'bob', written: 4, clocks: [1, 2, 3] },
       { process: 'cy', written: 1, clocks: [1, 2, 3] },
     ]);
@@ -134,7 +137,7 @@ describe.skipIf(!hasJava)('recordings of processes that exchanged no message', (
     expect(both!.rejection!.falseGuard!.text).toBe('holder = "nobody"');
   });
 
-  it('are rejected where the spec cannot compare what one recorded', async () => {
+  it('are rejected if the spec cannot compare a recorded value', async () => {
     const files = turns('strange', [
       { process: 'ann', written: 'once', clocks: [1, 2, 3] },
       { process: 'bob', written: 1, clocks: [1, 2, 3] },
@@ -152,12 +155,12 @@ describe.skipIf(!hasJava)('recordings of processes that exchanged no message', (
     expect(byTlc!.rejection!.tlc).toContain('Attempted to check equality');
   });
 
-  it('are put in no order that a message forbids', async () => {
-    /** Ann has the pen still when bob, whom she told so, takes it. */
+  it('are never reordered against a message', async () => {
+    /** Ann still holds the pen when Bob takes it after receiving her message. */
     const told = (run: string, tell: (from: Recorder, to: Recorder) => void): string[] =>
       recorded(run, (of) => {
         const [ann, bob] = [of('ann'), of('bob')];
-        // His clock is ahead of hers, and so her message does not move it.
+        // Bob's clock is ahead of Ann's, so her message does not advance it.
         for (let i = 0; i < 2; i++) {
           bob.record('Take', { c: 'bob' });
           bob.record('Give', { c: 'bob' });
@@ -180,7 +183,7 @@ describe.skipIf(!hasJava)('recordings of processes that exchanged no message', (
     });
   });
 
-  it('may hold events of several actions, and leave out what the binding calls silent', async () => {
+  it("may contain composed events and omit the binding's silent actions", async () => {
     const both = (run: string, seen: readonly number[]): string[] =>
       recorded(run, (of) => {
         for (const [i, c] of ['ann', 'bob'].entries()) {
@@ -197,7 +200,7 @@ describe.skipIf(!hasJava)('recordings of processes that exchanged no message', (
     });
   });
 
-  it('are neither accepted nor rejected where not all orders were tried', async () => {
+  it('are inconclusive if not all orders were tried', async () => {
     const files = turns('open', [
       { process: 'ann', written: 2, clocks: [1, 2, 3] },
       { process: 'bob', written: 1, clocks: [1, 2, 3] },

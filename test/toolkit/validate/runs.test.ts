@@ -1,6 +1,6 @@
 /**
- * Whole runs: processes that each know their own part, merged by what caused what; traces of states
- * from other tools; and the verb, with its exit codes and its report.
+ * Tests the validation of whole runs: recordings of several processes that are merged in causal
+ * order, state traces from other tools, and the exit codes and report of `bisim validate`.
  */
 import { appendFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -19,7 +19,10 @@ afterAll(() => recordings.remove());
 const none = modelValue('None');
 const message = (type: string, bal: number, from = none) => ({ type, bal, from });
 
-/** A client and a server, each with a file of its own and a clock that travels with messages. */
+/**
+ * Records a client and a server, each in its own file. Their messages carry a logical clock, unless
+ * `lostToken` is set.
+ */
 function twoProcesses(run: string, o: { lostToken?: boolean } = {}): string[] {
   const files = ['client', 'server'].map((name) => recordings.path(`${run}-${name}`));
   const client = createRecorder({ file: files[0]!, process: 'client', run });
@@ -27,7 +30,7 @@ function twoProcesses(run: string, o: { lostToken?: boolean } = {}): string[] {
   const s1 = modelValue('s1');
   for (const bal of [1, 2]) {
     client.record('Ask', { b: bal }, { msgs: change().add([message('ask', bal)]) });
-    // The later name wins ties: only the token puts the answer after the ask.
+    // The token orders the answer after the request. Without it, the two events are concurrent.
     if (!o.lostToken) server.receive(client.send());
     server.record(
       'Answer',
@@ -53,7 +56,7 @@ async function verb(files: readonly string[], change: Partial<ValidateFlags> = {
 }
 
 describe.skipIf(!hasJava)('validate, whole runs', () => {
-  it('merges the recordings of one run by their clocks, in whichever order they are named', async () => {
+  it('merges the recordings of a run by their clocks, regardless of the order of the files', async () => {
     const files = twoProcesses('told');
     const untold = twoProcesses('untold', { lostToken: true });
     const bound = await votingModel();
@@ -67,7 +70,7 @@ describe.skipIf(!hasJava)('validate, whole runs', () => {
     expect(server.traces).toMatchObject([{ name: 'told-server', verdict: 'rejected', matched: 0 }]);
   });
 
-  it('holds changes of parts to the whole variable', async () => {
+  it('checks partial updates against the whole variable', async () => {
     const ask = { clock: 1, action: 'Ask', args: { b: 1 } };
     const add = (bal: number) => ({ add: { '#set': [{ type: 'ask', bal, from: 'None' }] } });
     const cases: Record<string, [object, string]> = {
@@ -91,7 +94,7 @@ describe.skipIf(!hasJava)('validate, whole runs', () => {
     );
   });
 
-  it('takes ITF as a recording of states, with or without the names of steps', async () => {
+  it('accepts ITF state traces, with or without action names', async () => {
     const ask = { type: 'ask', bal: { '#bigint': '1' }, from: 'None' };
     const promised = {
       '#map': [
@@ -125,7 +128,7 @@ describe.skipIf(!hasJava)('validate, whole runs', () => {
     ]);
   });
 
-  it('tells why in words, and which guard inside a quantifier is false', async () => {
+  it('explains a rejection in text, including the false guard inside a quantifier', async () => {
     const early = recordings.write('early', [
       header,
       { clock: 1, action: 'Ask', args: { b: 1 } },
@@ -148,7 +151,7 @@ describe.skipIf(!hasJava)('validate, whole runs', () => {
     expect(page!.counterexamples).toHaveLength(1);
   });
 
-  it('exits with 0 only for accepted traces, and with 4 where a limit ended it', async () => {
+  it('exits with 0 only for accepted traces, and with 4 if a limit is reached', async () => {
     const file = recordings.run('whole');
     expect(await verb([file])).toMatchObject({ exitCode: 0, report: { verdict: 'ok' } });
     const empty = await verb([recordings.write('header', [header])]);

@@ -1,4 +1,5 @@
-// Trace validation judges the spec that `check` checks, whether the engine or TLC evaluates it.
+// Tests that trace validation interprets a spec exactly as `check` does, whether the engine or TLC
+// evaluates it.
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -15,7 +16,7 @@ import { hasJava } from '../tlcPresent.ts';
 
 const { folder, specIn } = writtenSpecs();
 const plain = 'INIT Init NEXT Next';
-/** The engine refuses it, which leaves every run to TLC. */
+/** The engine does not support this assumption, so TLC validates every run. */
 const tlcOnly = 'ASSUME TLCSet(999, 0)';
 const step = (action: string, changed: object, args = {}) => ({ action, args, changed });
 
@@ -110,7 +111,7 @@ ${line}`;
     expect(outcome.traces[0]?.judgedBy).toBe(judge);
   });
 
-  it('skips the properties that are named, and refuses other names', async () => {
+  it('skips the named properties, and refuses unknown names', async () => {
     const run = (...skipProperties: string[]) =>
       validated('Counter', [counter, `${plain} INVARIANT Small`], [sets(9)], { skipProperties });
     expect((await run('Small')).verdict).toBe('ok');
@@ -139,7 +140,7 @@ ${line}`;
     ['keys of a recorded function', '{"west", "east"}', 'west', 'east'],
     ['words of the generated modules', '{"zone", "path"}', 'zone', 'path'],
     ['computed strings', '{"n" \\o ToString(i) : i \\in 1..2}', 'n1', 'n2'],
-  ])('has the CHOOSE of check among %s', async (_, zones, first, second) => {
+  ])('makes the same choice as check for a CHOOSE among %s', async (_, zones, first, second) => {
     const body = String.raw`EXTENDS Naturals, Sequences, TLC
 VARIABLE load
 Zones == ${zones}
@@ -156,7 +157,7 @@ ${tlcOnly}`;
     ]);
   });
 
-  it('explains a rejection where a model value overrides a definition and the action prints', async () => {
+  it('explains a rejection if a model value overrides a definition and the action prints', async () => {
     const body = String.raw`EXTENDS TLC
 CONSTANT Users
 VARIABLE owner
@@ -238,7 +239,7 @@ ${line}`;
     },
   );
 
-  it('does not accept a run that only a bug of TLC allows', async () => {
+  it('does not accept a run that only a bug in TLC allows', async () => {
     const body = String.raw`EXTENDS Naturals, Sequences
 VARIABLE n
 Init == n = 1

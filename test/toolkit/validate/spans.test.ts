@@ -1,6 +1,7 @@
 /**
- * Events that say when they were under way: any order that their times allow may explain the run, also
- * of one process that does several things at once. Held to a spec without a binding.
+ * Tests events that have begin and end times. A run is accepted if any order consistent with those
+ * times is a behaviour, even for concurrent events of one process. These tests use a spec without a
+ * binding.
  */
 import { writeFileSync } from 'node:fs';
 import { afterAll, describe, expect, it } from 'vitest';
@@ -44,8 +45,9 @@ const file = (name: string, lines: readonly Line[], process = name): string =>
   recordings.write(name, [{ bisim: 'trace', version: 1, process, run: 'day' }, ...lines]);
 
 describe.skipIf(!hasJava)('events with times', () => {
-  it('fit in any order that the times allow, within one process too', async () => {
-    // A server that writes each line once it is done, and did ann's first.
+  it('match in any order that their times allow, even within one process', async () => {
+    // The server logs each request when it completes. It applied Ann's request first, but logged it
+    // second.
     const { traces, hidden } = await validated([
       file('server', [buy('bob', 0, [1, 5]), buy('ann', 1, [2, 6])]),
     ]);
@@ -54,7 +56,7 @@ describe.skipIf(!hasJava)('events with times', () => {
     expect(hidden).toEqual(['sold']);
   });
 
-  it('are rejected where one had ended before the other began', async () => {
+  it('are rejected if the only valid order would swap events that do not overlap', async () => {
     const { traces } = await validated([
       file('early', [buy('bob', 0, [1, 2])]),
       file('late', [buy('ann', 1, [2.5, 6])]),
@@ -71,7 +73,7 @@ describe.skipIf(!hasJava)('events with times', () => {
     ]);
   });
 
-  it('come after the causes that are said as well', async () => {
+  it('also respect the causal order of recorded messages', async () => {
     const run = async (name: string, more: Line): Promise<unknown> => {
       const ann = file(`${name}-ann`, [buy('ann', 1, [1, 9], { clock: 2, ...more })], 'ann');
       const bob = file(`${name}-bob`, [buy('bob', 0, [1, 8], { clock: 1 })], 'bob');
@@ -81,7 +83,7 @@ describe.skipIf(!hasJava)('events with times', () => {
     expect(await run('told', { heardFrom: { bob: 1 } })).toBe('rejected');
   });
 
-  it('are told once what they may have been, however many states the recording allows', async () => {
+  it('list each possible step only once in a rejection, even if several states match', async () => {
     const { traces } = await validated([file('open', [{ action: 'Buy' }, { action: 'Fill' }])]);
     const { states, enabled, fits } = traces[0]!.rejection!;
     expect(states).toBe(3);
@@ -89,7 +91,7 @@ describe.skipIf(!hasJava)('events with times', () => {
     expect(new Set(enabled.map(({ args }) => args['c'])).size).toBe(enabled.length);
   });
 
-  it('may leave out steps that are named silent', async () => {
+  it('may omit steps that are declared silent', async () => {
     const files = [
       file(
         'all',
@@ -101,16 +103,16 @@ describe.skipIf(!hasJava)('events with times', () => {
   });
 });
 
-describe('lines that no order can be made of', () => {
+describe('a recording whose events cannot be ordered', () => {
   it.each([
-    ['times of some events', [buy('ann', 1, [1, 2]), { action: 'Fill' }], /:3: .*all or none/],
-    ['an end before the begin', [buy('ann', 1, [2, 1])], /:2: begin is 2 and end 1/],
-    ['an event under another name', [{ event: 'Fill' }], /:2: the event name belongs in `action`/],
-  ])('%s', async (_title, lines, says) => {
+    ['times on only some events', [buy('ann', 1, [1, 2]), { action: 'Fill' }], /:3: .*all or none/],
+    ['an end time before the begin time', [buy('ann', 1, [2, 1])], /:2: begin is 2 and end 1/],
+    ['an action name in the wrong field', [{ event: 'Fill' }], /:2: the event name belongs in `action`/],
+  ])('is refused for %s', async (_title, lines, says) => {
     await expect(validated([file('bad', lines)])).rejects.toThrow(says);
   });
 
-  it('times and messages that contradict each other', async () => {
+  it('is refused for times and messages that contradict each other', async () => {
     const files = [
       file('ann', [buy('ann', 1, [1, 2], { clock: 5, heardFrom: { bob: 4 } })]),
       file('bob', [buy('bob', 0, [3, 4], { clock: 4 })]),

@@ -1,10 +1,11 @@
-// How traces share TLC's time. TLC is replaced, because real timeouts are slow and depend on load.
+// Tests how TLC's time limit is divided among traces. TLC is mocked, because real timeouts are slow
+// and depend on load.
 import { expect, it, vi } from 'vitest';
 import * as batches from '../../../conformance/validate/batch.ts';
 import { TlcValidator } from '../../../conformance/validate/tlcValidator.ts';
 import type { PlannedTrace } from '../../../conformance/validate/tracePlan.ts';
 
-it('reruns a batch that timed out trace by trace, each with a share of the time', async () => {
+it('reruns a timed-out batch one trace at a time, each with a share of the time', async () => {
   const runs: string[] = [];
   vi.spyOn(batches, 'runBatch').mockImplementation((batch, { limits }) => {
     const names = batch.map(({ trace }) => trace.name);

@@ -1,4 +1,7 @@
-/** What a recording says and nothing compares is never a silent pass. */
+/**
+ * Tests that recorded data that validation does not check causes an error or a note, and is never
+ * silently ignored.
+ */
 import { execFileSync } from 'node:child_process';
 import { truncateSync, statSync, writeFileSync } from 'node:fs';
 import { afterAll, describe, expect, it } from 'vitest';
@@ -44,13 +47,13 @@ describe('a recording', () => {
     ['chagned', 'changed'],
     ['arguments', 'args'],
     ['heard_from', 'heardFrom'],
-  ])('is refused with %s in place of %s', async (name, meant) => {
+  ])('is refused if it has the field %s instead of %s', async (name, meant) => {
     await expect(read(written({ action: 'Take', [name]: { c: 1 } }))).rejects.toThrow(
       `run:2: unknown field \`${name}\`: did you mean \`${meant}\``,
     );
   });
 
-  it('may have fields of its own', async () => {
+  it('may have custom fields, which are listed in a note', async () => {
     const own = { ...take, state: 'leader', tags: { a: 1 }, params: { c: 1 } };
     expect(await read(written(own, own))).toMatchObject({
       events: { length: 2 },
@@ -60,13 +63,13 @@ describe('a recording', () => {
     expect(notes).toEqual(['run: `State` is ignored; did you mean `changed`?']);
   });
 
-  it('keeps a whole last line that no newline ends', async () => {
+  it('keeps a complete last line that lacks a newline', async () => {
     const file = written(take, take);
     truncateSync(file, statSync(file).size - 1);
     expect(await read(file)).toMatchObject({ events: { length: 2 }, notes: [] });
   });
 
-  it('has one value for each constant over restarts, and says what it does not compare', async () => {
+  it('keeps its first constants across restarts, and notes what it does not check', async () => {
     const lines = [{ ...header, constants: { N: 1 } }, take];
     const again = await read(written(...lines, { ...header, state: { holder: 'bob' } }));
     expect([...again.constants]).toEqual([['N', 1]]);
@@ -76,7 +79,7 @@ describe('a recording', () => {
     expect(other.notes.join()).toContain('run:4: the constant N differs');
   });
 
-  it('notes senders that nobody recorded, and arguments of no action', async () => {
+  it('notes senders that have no recording, and arguments without an action', async () => {
     const other = recordings.write('other', [{ ...header, process: 'q' }, take]);
     const { notes } = await read(
       other,
@@ -88,7 +91,7 @@ describe('a recording', () => {
     ]);
   });
 
-  it('has the lines that were gathered when its program ended', async () => {
+  it('includes the lines that were still buffered when its program exited', async () => {
     const entry = new URL('../../../dist/conformance/recorder.js', import.meta.url).href;
     const options = { file: recordings.path('gathered'), process: 'p', batchBytes: 1000 };
     const program = `import { createRecorder } from '${entry}';
@@ -98,11 +101,11 @@ describe('a recording', () => {
   });
 });
 
-describe.skipIf(!hasJava)('a run whose events fit', () => {
+describe.skipIf(!hasJava)('a run whose events all match', () => {
   it.each([
-    ['a value that is none', { holder: NaN }, 'unknown'],
-    ['the bound that was asked for', { holder: 'x'.repeat(500) }, 'ok'],
-  ])('and whose recorder stopped at %s', async (name, changed, verdict) => {
+    ['an invalid value', { holder: NaN }, 'unknown'],
+    ['the configured size limit', { holder: 'x'.repeat(500) }, 'ok'],
+  ])('has a verdict that depends on why its recorder stopped: %s', async (name, changed, verdict) => {
     const file = recordings.path(name);
     const recorder = createRecorder({ file, process: 'p', maxBytes: 500 });
     recorder.record('Take', { c: 'ann' }, { holder: 'ann' });
@@ -111,14 +114,14 @@ describe.skipIf(!hasJava)('a run whose events fit', () => {
     expect(await validated(file)).toMatchObject({ verdict, traces: [{ matched: 1 }] });
   });
 
-  it('is undecided where none of them says anything', async () => {
+  it('is inconclusive if no event constrains anything', async () => {
     expect(await validated(written({}, { args: { c: 'nobody' } }))).toMatchObject({
       verdict: 'unknown',
       problems: [expect.stringContaining('nothing was checked')],
     });
   });
 
-  it('is refused where one action of an event is given what only another has', async () => {
+  it('is refused if an action of a composed event gets a conflicting argument that it does not declare', async () => {
     const both = (c: string): string =>
       written({ action: ['Take', 'Reset'], args: [{ c: 'ann' }, { c }] });
     await expect(validated(both('bob'))).rejects.toThrow('run:2: Reset has no parameter c');

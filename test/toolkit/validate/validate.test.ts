@@ -1,6 +1,6 @@
 /**
- * Recorded runs held to a spec: right ones are accepted, and each kind of fault that is
- * planted in one is found where it stands, with its reason.
+ * Tests the validation of recorded runs against a spec. Correct runs are accepted, and each kind of
+ * seeded fault is reported at its event, with a reason.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, describe, expect, it } from 'vitest';
@@ -37,12 +37,12 @@ async function validated(
   });
 }
 
-/** Clocks as the order of the lines has them. */
+/** Renumbers the clocks to follow the order of the lines. */
 const inOrder = (lines: Line[]): Line[] =>
   lines.map((line, i) => (i === 0 ? line : { ...line, clock: i }));
 
 describe.skipIf(!hasJava)('validate', () => {
-  it('accepts what the spec allows and finds each planted fault at its event', async () => {
+  it('accepts a correct run, and finds each seeded fault at its event', async () => {
     const wrongValue = right();
     (wrongValue[6]!.changed as Line)['chosen'] = 1;
     const wrongArgument = right();
@@ -89,7 +89,7 @@ describe.skipIf(!hasJava)('validate', () => {
     expect(rejected[4]!.rejection!.differences.map(({ variable }) => variable)).toEqual(['msgs']);
   });
 
-  it('rejects one trace whose values the spec cannot compare, and keeps the verdicts of others', async () => {
+  it('rejects a trace whose values the spec cannot compare, without affecting other traces', async () => {
     const strange = right();
     (strange[6]!.changed as Line)['chosen'] = 'two';
     const files = [recordings.write('strange', strange), recordings.run('b')];
@@ -105,11 +105,11 @@ describe.skipIf(!hasJava)('validate', () => {
     });
   });
 
-  it('lets hidden variables be whatever the spec makes of them', async () => {
+  it('lets hidden variables take any value that the spec allows', async () => {
     const lines = right();
     for (const line of lines.slice(1)) delete (line['changed'] as Line)['msgs'];
     const seen = recordings.write('seen', lines);
-    // Asks are seen by nobody now; without them no answer is possible.
+    // Remove the Ask events. No Answer is enabled without them, unless Ask is silent.
     const unasked = inOrder(lines.filter(({ action }) => action !== 'Ask'));
     const silent = recordings.write('silent', unasked);
     const verdicts = async (change: Partial<Binding<unknown>>): Promise<string[]> =>
@@ -120,7 +120,7 @@ describe.skipIf(!hasJava)('validate', () => {
     expect(await verdicts(binding)).toEqual(['accepted', 'accepted']);
   });
 
-  it('lets no more silent steps pass in a row than the binding says', async () => {
+  it('allows at most silentMax consecutive silent steps', async () => {
     const [program, file] = [new Voting(), recordings.path('two silent')];
     const recorder = createRecorder({ file, process: 'p' });
     for (const bal of [1, 2]) program.ask(bal);
@@ -132,7 +132,7 @@ describe.skipIf(!hasJava)('validate', () => {
     expect(await verdict(2)).toBe('accepted');
   });
 
-  it('takes one event for several actions, by the recording or by the binding', async () => {
+  it('accepts an event of several actions, composed in the recording or in the binding', async () => {
     const lines = right();
     const [head, ask, answer, ...rest] = lines as [Line, Line, Line];
     const changed = answer['changed'];
@@ -156,7 +156,7 @@ describe.skipIf(!hasJava)('validate', () => {
     expect(outcome.traces[2]!.rejection!.event!.actions).toEqual(['Ask', 'Answer']);
   });
 
-  it('holds an event of several actions to the state before the first of them', async () => {
+  it('compares the changes of a composed event with the state before its first action', async () => {
     const composed = (name: string, changed: (program: Voting) => RecordedChanges): string => {
       const [program, file] = [new Voting(), recordings.path(name)];
       const recorder = createRecorder({ file, process: 'p' });
@@ -168,7 +168,7 @@ describe.skipIf(!hasJava)('validate', () => {
       return file;
     };
     const whole = composed('whole', (program) => ({ ...program.ask(2), ...program.choose(1) }));
-    // That nothing was asked is true of its last action alone.
+    // This event omits the change to `msgs`, which only its last action leaves unchanged.
     const part = composed('last part', (program) => program.choose(1));
     const { traces } = await validated([whole, part]);
     expect(traces.map(({ verdict, matched }) => [verdict, matched])).toEqual([
@@ -177,7 +177,7 @@ describe.skipIf(!hasJava)('validate', () => {
     ]);
   });
 
-  it('allows stuttering, unnamed steps, open arguments, partial events and a given start', async () => {
+  it('allows stuttering, unnamed steps, omitted arguments, partial events and a recorded initial state', async () => {
     const [head, ask, answer, ...rest] = right() as [Line, Line, Line, ...Line[]];
     const stutter = { action: 'stutter', changed: {} };
     const { args: _args, ...open } = answer;
@@ -207,7 +207,7 @@ describe.skipIf(!hasJava)('validate', () => {
     );
 
     const outcome = await validated([loose, from, noStutter]);
-    // A start that is none says which initial state is nearest, and what differs.
+    // For an invalid initial state, the rejection shows the nearest valid one and the differences.
     const other = await validated([elsewhere, ballotNine], {}, { explain: true });
 
     expect(outcome.traces.map(({ verdict }) => verdict)).toEqual([
@@ -224,7 +224,7 @@ describe.skipIf(!hasJava)('validate', () => {
     expect(other.traces[1]!.rejection!.falseGuard).toMatchObject(outside);
   });
 
-  it('finds the one wrong trace among fifty', async () => {
+  it('finds the only invalid trace among fifty', async () => {
     const files = Array.from({ length: 50 }, (_, i) => recordings.run(`many-${i}`));
     const lines = right();
     (lines[6]!.changed as Line)['chosen'] = 1;
@@ -235,7 +235,7 @@ describe.skipIf(!hasJava)('validate', () => {
     expect(outcome.matchedSteps).toHaveLength(49 * 7 + 5);
   });
 
-  it('keeps verdicts by the content of traces, spec and rules of the binding', async () => {
+  it("caches verdicts by the content of the traces, the spec and the binding's rules", async () => {
     const cache = new Cache({ folder: recordings.path('cache') });
     const lines = right();
     const file = recordings.write('kept', lines);
@@ -251,7 +251,7 @@ describe.skipIf(!hasJava)('validate', () => {
     });
   });
 
-  it('keeps no verdict on a spec that picks at random: the next run may come to another', async () => {
+  it('does not cache the verdict for a spec that uses randomness', async () => {
     const spec = recordings.path('Dice.tla');
     const text =
       "EXTENDS TLC\nVARIABLE x\nInit == x = 0\nRoll == x' = RandomElement({1})\nNext == Roll";
@@ -272,7 +272,7 @@ describe.skipIf(!hasJava)('validate', () => {
     }
   });
 
-  it('fails where nothing was checked', async () => {
+  it('fails if nothing was checked', async () => {
     const none = recordings.write('none', [header]);
     const outcome = await validated([none]);
     expect(outcome.verdict).toBe('violation');

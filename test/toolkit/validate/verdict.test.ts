@@ -1,4 +1,4 @@
-/** A verdict is only as good as what was checked: the rules by which it is given. */
+/** Tests the rules that determine the verdict of trace validation, and the text of a rejection. */
 import { describe, expect, it } from 'vitest';
 import { rejectionLines } from '../../../conformance/validate/rejection.ts';
 import { verdictOf } from '../../../conformance/validate/verdict.ts';
@@ -7,14 +7,14 @@ const accepted = { name: 'a', verdict: 'accepted', events: 3 } as const;
 const knownBad = { rejected: 1, total: 1 };
 
 describe('the verdict of a validation', () => {
-  it('is ok where all was accepted and the corrupted copies were not', () => {
+  it('is ok if all traces were accepted and their corrupted copies were rejected', () => {
     expect(verdictOf({ traces: [accepted], knownBad, cut: undefined })).toEqual({
       verdict: 'ok',
       problems: [],
     });
   });
 
-  it('is an error where a corrupted copy passed, or none was run', () => {
+  it('is an error if a corrupted copy was accepted, or none was run', () => {
     for (const blind of [
       { rejected: 0, total: 1 },
       { rejected: 2, total: 3 },
@@ -30,7 +30,7 @@ describe('the verdict of a validation', () => {
     }
   });
 
-  it('is a violation where nothing was checked', () => {
+  it('is a violation if nothing was checked', () => {
     const nothing = { rejected: 0, total: 0 };
     const empty = { name: 'e', verdict: 'rejected', events: 0 } as const;
     expect(verdictOf({ traces: [], knownBad: nothing, cut: undefined }).verdict).toBe('violation');
@@ -43,7 +43,7 @@ describe('the verdict of a validation', () => {
     );
   });
 
-  it('is unknown where a limit came first, unless something was rejected before', () => {
+  it('is unknown if a limit was reached, unless a trace was already rejected', () => {
     const unknown = { name: 'u', verdict: 'unknown', events: 3 } as const;
     const rejected = { name: 'r', verdict: 'rejected', events: 3 } as const;
     expect(verdictOf({ traces: [accepted, unknown], knownBad, cut: 'timeout' }).verdict).toBe(
@@ -55,20 +55,20 @@ describe('the verdict of a validation', () => {
   });
 });
 
-describe('a rejection in words', () => {
+describe('the text of a rejection', () => {
   const differences = [
     { variable: 'chosen', recorded: '1', expected: '2', parts: ['chosen: 1, expected 2'] },
   ];
   const known = { states: 1, enabled: [], fits: [], state: { chosen: 'None' }, differences };
 
-  it('shows what was recorded beside what the spec does', () => {
+  it('shows the recorded value next to the value that the spec expects', () => {
     const event = { file: 'run', line: 7, actions: ['Choose'], args: {} };
     const lines = rejectionLines({ ...known, event });
     expect(lines[0]).toBe('run:7: Choose is not a step of the spec: the spec expects a different value of chosen');
     expect(lines.slice(-3)).toEqual(['chosen differs', '  recorded: 1', '  the spec: 2']);
   });
 
-  it('shows the nearest initial state where the recording starts in none', () => {
+  it('shows the nearest initial state if the recording does not start in one', () => {
     const lines = rejectionLines(known);
     expect(lines[0]).toContain('no initial state of the spec matches the start of this recording');
     expect(lines[1]).toBe('the nearest initial state of the spec:');

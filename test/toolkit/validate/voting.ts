@@ -1,6 +1,6 @@
 /**
- * A program that does what `specs/Voting.tla` says, and records it: what the tests of validation
- * run, break and record. Servers answer asks of a client; two processes can record their own parts.
+ * An implementation of test/toolkit/specs/Voting.tla, in which servers answer a client's requests,
+ * and helpers to record it. The validation tests run it and then corrupt its recordings.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -17,7 +17,10 @@ const servers = ['s1', 's2'].map(modelValue);
 
 type Message = Readonly<Record<string, TlaValue>>;
 
-/** Only what validation asks of a binding is real here: nothing of it is replayed. */
+/**
+ * Only the fields that validation needs are real. The rest are stubs, because this binding is never
+ * replayed.
+ */
 export const votingBinding: Binding<unknown> = {
   name: 'voting',
   spec: join(specs, 'Voting.tla'),
@@ -32,7 +35,7 @@ export function votingModel(change: Partial<Binding<unknown>> = {}): Promise<Bou
   return boundModel({ ...votingBinding, ...change }, { path, from: specs });
 }
 
-/** One line of a recording, to be changed before it is written. */
+/** One line of a recording. It is mutable so that tests can corrupt it before writing it. */
 export type Line = Record<string, unknown>;
 
 export class Voting {
@@ -62,7 +65,7 @@ export class Voting {
   }
 }
 
-/** A folder of recordings that goes with the test. */
+/** A temporary folder of recordings. The test file calls `remove` when it is done. */
 export class Recordings {
   readonly folder = mkdtempSync(join(tmpdir(), 'bisim-validate-'));
 
@@ -74,7 +77,10 @@ export class Recordings {
     rmSync(this.folder, { recursive: true, force: true });
   }
 
-  /** Seven steps, each with its arguments and what it changed. */
+  /**
+   * Records a correct run of seven steps, each with its arguments and changes, and returns the
+   * path.
+   */
   run(name: string, o: { process?: string; run?: string } = {}): string {
     const file = this.path(name);
     const recorder = createRecorder({ file, process: 'p', ...o });

@@ -1,4 +1,7 @@
-/** A process that is held to its spec while it runs: two-phase commit, in a thread beside it. */
+/**
+ * Tests runtime monitoring: a worker thread checks the steps of a running two-phase commit against
+ * its spec.
+ */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it, vi } from 'vitest';
@@ -18,31 +21,31 @@ const tooEarly: System = {
 
 const slowly = { timeout: 60_000, interval: 20 };
 
-it('keeps its signals to itself: the toolkit listens to none by being imported', () => {
+it('installs no signal handlers when the toolkit is imported', () => {
   const program = `await import('bisim'); console.log(process.eventNames().join())`;
   const args = ['--input-type=module', '--eval', program];
   const said = execFileSync(process.execPath, args, { encoding: 'utf8', cwd: import.meta.dirname });
   expect(said).not.toContain('SIG');
 });
 
-it('refuses a share that is no part of a core before the process begins', () => {
+it('throws immediately if share is not a valid fraction of a core', () => {
   for (const share of [0, 5, NaN])
     expect(() => watchSteps(twoPhase, { from, share, onRefused: () => undefined })).toThrow(
       `share is ${share}`,
     );
 });
 
-describe.skipIf(!hasJava)('a watched process', () => {
+describe.skipIf(!hasJava)('a monitored process', () => {
   let watch: StepWatch<System> | undefined;
   afterEach(() => watch?.close());
 
-  it('is told of the step that its spec refuses, with the action and the place', async () => {
+  it('is notified of a step that the spec rejects, with the action and location', async () => {
     await presentJar();
     const refused: RefusedStep[] = [];
     const own = watchSteps(twoPhase, { from, share: 1, onRefused: (step) => refused.push(step) });
     watch = own;
     own.see(start, prepared);
-    // One at a time: this one passes by.
+    // The monitor checks one step at a time, so it skips this one.
     own.see(start, tooEarly);
     await vi.waitFor(() => expect(own.judged).toBe(1), slowly);
     expect(refused).toEqual([]);
@@ -52,7 +55,7 @@ describe.skipIf(!hasJava)('a watched process', () => {
     expect(own).toMatchObject({ seen: 3, judged: 2, refused: 1, undecided: 0 });
   });
 
-  it('goes on where its steps cannot be judged, and hears why', async () => {
+  it('keeps running if its steps cannot be checked, and is notified of the reason', async () => {
     const ended = vi.fn();
     const broken = { ...twoPhase, view: () => ({ votes: Symbol('none') }) as never };
     const own = watchSteps(broken, { from, onRefused: () => undefined, onEnded: ended });

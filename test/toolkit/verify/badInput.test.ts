@@ -1,6 +1,6 @@
 /**
- * Bad input of the main job: each ends with its exit code and a next step, leaves nothing
- * behind, and shows no stack trace unless asked.
+ * Tests `bisim verify` with bad input. Each case exits with the right code, prints a next step,
+ * leaves no files behind, and shows a stack trace only with --debug.
  */
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -35,7 +35,7 @@ const cfg = toyFiles['specs/MCRegister.cfg'];
 const spec = toyFiles['specs/Register.tla'];
 const binding = toyFiles['test/register.ts'];
 
-/** What is wrong, the exit code, and what must be said. */
+/** Each case has a title, the changed files, the exit code and the expected message. */
 const bad: [string, Record<string, string | object>, number, RegExp][] = [
   [
     'a spec that does not parse: file and line',
@@ -68,7 +68,7 @@ const bad: [string, Record<string, string | object>, number, RegExp][] = [
     /no edges/,
   ],
   [
-    'a model that is checked alone, and whose Init is true in no state',
+    'a model without replay whose Init is true in no state',
     {
       'specs/Register.tla': spec.replace('Init ==', 'Init == FALSE /\\'),
       'specs/models.json': {
@@ -85,7 +85,7 @@ const bad: [string, Record<string, string | object>, number, RegExp][] = [
     /lacks Answer/,
   ],
   [
-    'a binding that names an action the spec has not',
+    'a binding that names an action that the spec does not have',
     { 'test/register.ts': binding.replace('Answer:', 'Steal: () => undefined,\n    Answer:') },
     2,
     /names Steal/,
@@ -100,8 +100,8 @@ const bad: [string, Record<string, string | object>, number, RegExp][] = [
 
 describe('bad input', () => {
   for (const [title, change, code, words] of bad) {
-    it(`ends with ${code}: ${title}`, async () => {
-      // The same paths for all cases, so that unchanged files are transpiled once.
+    it(`exits with ${code}: ${title}`, async () => {
+      // All cases use the same paths, so that unchanged files are transpiled only once.
       shared.write({ ...toyFiles, ...noMutants, ...change });
       const { exitCode, stdout, stderr } = await commandHere(shared, ['verify'], {
         TLA2TOOLS_JAR: jar,
@@ -114,21 +114,21 @@ describe('bad input', () => {
     });
   }
 
-  it('shows where an error comes from with --debug', async () => {
+  it('shows the stack trace of an error with --debug', async () => {
     const made = toy({ 'test/register.ts': 'throw new Error("on loading");\n' });
     const { exitCode, stderr } = await made.run(['verify', '--debug'], { TLA2TOOLS_JAR: jar });
     expect(exitCode).toBe(2);
     expect(stderr).toMatch(/at .*register\.ts/);
   });
 
-  it('gives one object with --json also where nothing could be run', async () => {
+  it('prints one JSON object with --json even if nothing could be run', async () => {
     const { report, exitCode } = await toy({ 'bisim.config.ts': 'export default 1;' }).verify();
     expect([exitCode, report.verdict, report.problems.length]).toEqual([2, 'error', 1]);
   });
 });
 
 describe('a machine', () => {
-  it('without Java replays recorded graphs, says what it skipped, and passes', async () => {
+  it('without Java replays recorded graphs, reports what it skipped, and passes', async () => {
     const made = toy();
     const recorded = await made.verify(['--record'], { TLA2TOOLS_JAR: jar });
     expect(recorded.exitCode).toBe(0);
@@ -162,13 +162,13 @@ describe('a machine', () => {
     expect(report.skipped[0]?.reason).toMatch(/older spec or cfg/);
   });
 
-  it('without Java and without recordings has verified nothing: 3', async () => {
+  it('without Java or recordings verifies nothing and exits with 3', async () => {
     const { report, exitCode } = await toy(noMutants).verify([], noJava);
     expect([exitCode, report.verdict]).toEqual([3, 'error']);
     expect(report.problems.join()).toMatch(/nothing was verified[^]*next: Install Java/);
   });
 
-  it('with a Java that is too old: 3', async () => {
+  it('with a Java that is too old exits with 3', async () => {
     const made = toy(noMutants);
     made.write({ 'old/java': '#!/bin/sh\necho \'openjdk version "1.8.0_392"\' >&2\n' });
     chmodSync(join(made.root, 'old/java'), 0o755);
@@ -178,21 +178,21 @@ describe('a machine', () => {
     expect(exitCode).toBe(3);
   });
 
-  it('with a jar of another hash: 3, and both hashes', async () => {
+  it('with a jar that has the wrong hash exits with 3 and reports both hashes', async () => {
     const made = toy({ ...noMutants, 'other.jar': 'no jar' });
     const { exitCode, stderr } = await made.run(['verify', '--jar', 'other.jar']);
     expect(stderr).toMatch(/[0-9a-f]{64}[^]*[0-9a-f]{64}[^]*next: /);
     expect(exitCode).toBe(3);
   });
 
-  it('with a full disk: 3', async ({ skip }) => {
+  it('with a full disk exits with 3', async ({ skip }) => {
     const made = toy(noMutants);
     const disk = join(made.root, 'disk');
     mkdirSync(disk);
     try {
       execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=16k', 'tmpfs', disk], { stdio: 'ignore' });
     } catch {
-      skip('a disk of 16 kB cannot be mounted here: that takes root');
+      skip('mounting a 16 kB disk requires root');
     }
     try {
       const full = { TLA2TOOLS_JAR: jar, TMPDIR: disk };
@@ -205,7 +205,7 @@ describe('a machine', () => {
   });
 });
 
-/** A model that no test can wait for. */
+/** A model with infinitely many states, so that checking it never finishes. */
 const endless = {
   ...noMutants,
   'specs/Register.tla': spec
@@ -217,8 +217,8 @@ const endless = {
   'test/register.ts': binding,
 };
 
-describe('a run that is ended', () => {
-  it('by its time limit is inconclusive: 4', async () => {
+describe('a run that is stopped', () => {
+  it('by its time limit is inconclusive and exits with 4', async () => {
     const config = toyFiles['bisim.config.ts'].replace('libraries', 'timeoutMs: 6000, libraries');
     const made = toy({ ...endless, 'bisim.config.ts': config });
     const { report, exitCode } = await made.verify([], { TLA2TOOLS_JAR: jar });
@@ -227,7 +227,7 @@ describe('a run that is ended', () => {
     expect(readdirSync(made.temporary)).toEqual([]);
   });
 
-  it('by Ctrl-C ends its JVMs, removes its folders, and exits with 130', async () => {
+  it('by Ctrl-C kills its JVMs, removes its folders, and exits with 130', async () => {
     const made = toy(endless);
     const child = made.start(['verify', '--json'], { TLA2TOOLS_JAR: jar });
     const result = ended(child);
@@ -253,7 +253,7 @@ describe('Ctrl-C during the first download of TLC', () => {
     ['verify', []],
     ['replay', ['test/register.ts', ...model]],
     ['types', ['specs/Register.tla', ...model]],
-  ])('ends %s', async (command, args) => {
+  ])('stops %s', async (command, args) => {
     const made = new ToyProject();
     toys.push(made);
     const silent = createServer().listen(0, '127.0.0.1');
@@ -276,7 +276,7 @@ describe('Ctrl-C during the first download of TLC', () => {
   });
 });
 
-/** Processes whose command line names the folder. */
+/** Returns the Java processes whose command line contains the folder. */
 function jvmsOf(folder: string): string[] {
   const listed = execFileSync('ps', ['-eo', 'args'], { encoding: 'utf8' });
   return listed.split('\n').filter((line) => line.includes(folder) && line.includes('java'));

@@ -1,4 +1,4 @@
-/** Harnesses in `bisim verify`, on the toy register. */
+/** Tests whole-system harnesses in `bisim verify`, on the toy register. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
@@ -10,7 +10,10 @@ const [specMutant] = toyFiles['specs/mutants.json'];
 const configWith = (more = ''): string =>
   `export default { rooms: [{ specs: 'specs', binding: 'test/register.ts', harness: 'test/whole.ts' }], libraries: [], ${more} };`;
 
-/** Runs the register's code along a behaviour, and deviates where its value is not the model's. */
+/**
+ * Returns the source of a harness that runs the register's code along a behaviour, and reports a
+ * deviation if its value differs from the model's.
+ */
 const harnessWith = (changes = ''): string => `
 import { answer, apply, invoke } from '../src/register.ts';
 const actions = { Invoke: invoke, Apply: apply, Answer: answer };
@@ -111,7 +114,7 @@ describe.skipIf(!hasJava)('a harness', () => {
     expect(report.problems.join('\n')).toContain(problem);
   });
 
-  it('is inconclusive if a model gives no tours', async () => {
+  it('is inconclusive if a model yields no tours', async () => {
     const environment = await prepared('required: [],');
     toy.write({
       'specs/Register.tla': toyFiles['specs/Register.tla'].replace('value # "none"', 'FALSE'),

@@ -1,4 +1,6 @@
-/** The checks are checked: a known-bad case that passes, or none at all, is no pass. */
+/**
+ * Tests the negative controls. A run must fail if a known-bad case is accepted, or if none was run.
+ */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -38,14 +40,14 @@ function summary(knownBad: TaskResult['knownBad']) {
   return [exitCode, problems.join()];
 }
 
-describe('the main job', () => {
+describe('verify', () => {
   const stale = { check: 'history', what: 'a stale read', rejected: true };
 
-  it('passes where each known-bad case was rejected', () => {
+  it('passes if every known-bad case was rejected', () => {
     expect(summary([stale])).toEqual([0, '']);
   });
 
-  it('fails where a known-bad case was accepted, and where none was run', () => {
+  it('fails if a known-bad case was accepted or none was run', () => {
     expect(summary([stale, { ...stale, rejected: false }])).toEqual([
       1,
       'history did not reject a known-bad case: a stale read',
@@ -79,7 +81,7 @@ describe('a replay', () => {
     return mergeResults([{ verdict: 'ok', ...counts, knownBad }], { facts }, { settings }).verdict;
   };
 
-  it('fails where its corrupted case was accepted', () => {
+  it('fails if its corrupted case was accepted', () => {
     expect([verdict(true), verdict(false)]).toEqual(['ok', 'violation']);
   });
 });

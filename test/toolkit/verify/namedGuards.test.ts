@@ -1,4 +1,7 @@
-/** The long tier says which guard a mutant of the code breaks. With BISIM_LONG=1: it starts Java several times. */
+/**
+ * Tests that the long tier reports which guard a code mutant violates. It runs only with
+ * BISIM_LONG=1, because it starts Java several times.
+ */
 import { expect, it, onTestFinished } from 'vitest';
 import { verifyPage } from '../../../conformance/report/page.ts';
 import { hasJava, presentJar } from '../tlcPresent.ts';
@@ -21,9 +24,9 @@ it.skipIf(!hasJava || !isLong)('names the action and the guard of a code mutant'
   const { reason } = plain.mutants.list[0]!;
   expect(reason).toContain('Answer');
   expect(verifyPage(plain)).not.toContain('named');
-  // What the first run has kept must not answer for the second.
+  // The second run must not reuse the cached result of the first.
   const { report } = await toy.verify(['--tier', 'long'], environment);
-  // That is `call[c] = "applied"`.
+  // The guard at that location is `call[c] = "applied"`.
   expect(report.mutants.list[0]).toMatchObject({
     reason: `${reason}: a guard of Answer is false (Register.tla:11:14)`,
     breaks: { action: 'Answer', what: 'guard', location: { file: 'Register.tla', line: 11 } },

@@ -1,4 +1,7 @@
-/** What no cache may keep: results of a spec that was edited meanwhile, or that asks the machine. */
+/**
+ * Tests results that must not be cached: those of a spec that was edited during the run, or that
+ * reads its environment.
+ */
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { loadConfig } from '../../../conformance/config.ts';
@@ -23,7 +26,7 @@ beforeAll(async () => {
   const simulate = { num: 2, depth: 7, seed: 1 };
   const row = { ...toyModel, mode: 'simulate', simulate, expect: { verdict: 'ok' } };
   toy = new ToyProject({ 'specs/models.json': { models: [row] } });
-  // A cache of its own would have the jar fetched once more.
+  // The project has its own cache, so without this the jar would be downloaded again.
   if (hasJava) vi.stubEnv('TLA2TOOLS_JAR', (await presentJar()).path);
   vi.stubEnv('BISIM_CACHE', toy.cache);
 });
@@ -41,7 +44,7 @@ function given() {
   return { module, cfg, libraryPaths: [], cache: new Cache() };
 }
 
-describe.skipIf(!hasJava)('a spec that is edited after the cache was asked', () => {
+describe.skipIf(!hasJava)('a spec that is edited after the cache lookup', () => {
   it.each<[string, () => Promise<unknown>]>([
     ['syntax', async () => loadSyntax(given(), await contentKey(given()))],
     ['actions', () => loadModel(given())],
@@ -50,7 +53,7 @@ describe.skipIf(!hasJava)('a spec that is edited after the cache was asked', () 
       'graph',
       async () => expect((await commandHere(toy, ['graph', given().module])).exitCode).toBe(0),
     ],
-  ])('leaves no %s under the name of its old text', async (_, read) => {
+  ])('does not cache its %s under the key of its old text', async (_, read) => {
     toy.write(withComment('before'));
     const put = vi.spyOn(Cache.prototype, 'put');
     const get = vi.spyOn(Cache.prototype, 'get').mockImplementationOnce(() => {
@@ -67,9 +70,9 @@ describe.skipIf(!hasJava)('a spec that is edited after the cache was asked', () 
 
 describe.skipIf(!hasJava)('a simulation that passed', () => {
   it.each([
-    ['may ask the machine', 'IOEnv', 'IOEnv'],
-    ['was edited meanwhile', 'before', 'after'],
-  ])('is not kept where the spec %s', async (_, before, after) => {
+    ['may read its environment', 'IOEnv', 'IOEnv'],
+    ['was edited during the run', 'before', 'after'],
+  ])('is not cached if the spec %s', async (_, before, after) => {
     toy.write(withComment(before));
     const { models } = await loadProject(await loadConfig(join(toy.root, 'bisim.config.ts')));
     const { path: jar, sha256 } = await presentJar();

@@ -1,4 +1,7 @@
-/** The order of the main job's tasks, and which spec mutants TLC judges too. Nothing is run. */
+/**
+ * Tests the order of the tasks of `bisim verify`, and which spec mutants are sampled for a
+ * cross-check by TLC. No task is actually run.
+ */
 import { describe, expect, it } from 'vitest';
 import type { Model, Mutant, Project } from '../../../conformance/model/project.ts';
 import { modelRow } from '../../../conformance/model/tables.ts';
@@ -76,7 +79,7 @@ describe('the tasks of verify', () => {
     ]);
   });
 
-  it('leave code mutants waiting for the graph of their model, however many slots are free', async () => {
+  it('make code mutants wait for the graph of their model, even if slots are free', async () => {
     const { tasks } = plan(project, { tier: 'fast', java: true });
     const events: string[] = [];
     const run = async ({ name }: { name: string }): Promise<void> => {
@@ -89,18 +92,18 @@ describe('the tasks of verify', () => {
   });
 });
 
-describe('the spec mutants that TLC judges too', () => {
+describe('the spec mutants that TLC cross-checks', () => {
   const ids = Array.from({ length: 100 }, (_, i) => `M${i}`);
   const drawn = (hash: string): string[] =>
     ids.filter((id) => isSampled(mutantOf(id, 'spec', { ...small, hash }), 1));
 
-  it('are about a tenth, and the same while the spec is', () => {
+  it('are about a tenth of all mutants, and stay the same while the spec is unchanged', () => {
     expect(drawn('one')).toEqual(drawn('one'));
     expect(drawn('one').length).toBeGreaterThan(3);
     expect(drawn('one').length).toBeLessThan(20);
   });
 
-  it('are all of them in time, as the spec changes under one seed', () => {
+  it('eventually include every mutant as the spec changes, even with a fixed seed', () => {
     const ever = new Set(Array.from({ length: 80 }, (_, edit) => drawn(`edit ${edit}`)).flat());
     expect(ever.size).toBe(ids.length);
   });
@@ -133,6 +136,6 @@ describe('--only', () => {
   });
 });
 
-it('reads the mode simulation as simulate', () => {
+it('accepts the mode "simulation" as an alias of "simulate"', () => {
   expect(modelOf('Walked', { mode: 'simulation' }).row.mode).toBe('simulate');
 });

@@ -1,6 +1,6 @@
 /**
- * The main job on a small project, through the built command line: what passes, what is taken
- * from the cache, and what each planted bug does.
+ * Tests `bisim verify` on a small project through the built CLI: a passing run, caching, and the
+ * detection of each seeded bug.
  */
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -20,7 +20,10 @@ beforeAll(async () => {
 const verify = (made: ToyProject, args: readonly string[] = []) =>
   made.verify(args, { TLA2TOOLS_JAR: jar });
 
-/** One project, rewritten for each case: what a case leaves unchanged is not checked or transpiled again. */
+/**
+ * All cases overwrite the same project, so that unchanged files are not checked or transpiled
+ * again.
+ */
 const reused = new ToyProject();
 afterAll(() => reused.remove());
 
@@ -37,7 +40,7 @@ describe('a project that conforms', () => {
     made = rewritten();
   });
 
-  it('passes: states, edges, histories, mutants, known-bad cases', async () => {
+  it('passes, and reports states, edges, histories, mutants and known-bad cases', async () => {
     const { report, exitCode, stderr } = await verify(made);
     expect([exitCode, report.problems]).toEqual([0, []]);
     expect(verifyReportSchema.parse(report)).toEqual(report);
@@ -50,7 +53,7 @@ describe('a project that conforms', () => {
     ]);
     expect(report.edgesTotal).toBeGreaterThan(22);
     expect(report.mutants).toMatchObject({ killed: 2, total: 2 });
-    // The engine takes the spec's; what runs on code is nobody's to say.
+    // The engine judges the spec mutant. A code mutant has no `judgedBy`.
     const judges = report.mutants.list.map(({ judgedBy }) => judgedBy);
     expect(judges).toEqual([expect.stringMatching(/^engine/), undefined]);
     expect(report.knownBad.rejected).toBe(report.knownBad.total);
@@ -60,7 +63,7 @@ describe('a project that conforms', () => {
     expect(stderr).not.toContain('\u001b');
   });
 
-  it('is taken from the cache when nothing changed, and says so', async () => {
+  it('is reported from the cache if nothing changed, and marked as cached', async () => {
     const { report, exitCode } = await verify(made);
     expect([exitCode, report.cached, report.models[0]?.cached]).toEqual([0, true, true]);
     const { stdout } = await made.run(['verify'], { TLA2TOOLS_JAR: jar });
@@ -68,12 +71,12 @@ describe('a project that conforms', () => {
     expect(stdout).toMatch(/conforms in .* all from the cache \(exit 0\)/);
   });
 
-  it('is done again with --no-cache', async () => {
+  it('is checked again with --no-cache', async () => {
     const { report } = await verify(made, ['--no-cache']);
     expect([report.cached, report.verdict]).toEqual([false, 'ok']);
   });
 
-  it('is done again where the cache is damaged, with a warning', async () => {
+  it('is checked again with a warning if the cache is corrupt', async () => {
     for (const path of filesBelow(join(made.cache, 'results'), () => true)) {
       const bytes = readFileSync(path);
       bytes[bytes.length - 1] = (bytes[bytes.length - 1] ?? 0) ^ 1;
@@ -86,7 +89,7 @@ describe('a project that conforms', () => {
   });
 });
 
-it('spec mutants of two rooms are told apart where their modules have one name', async () => {
+it('distinguishes the spec mutants of two directories whose modules have the same name', async () => {
   const own = { model: 'Small', module: 'MCRegister', cfg: 'Small.cfg', mode: 'check' };
   const mutant = { id: 'M1', title: 'counts on', killedBy: 'Small', control: 'Small' };
   const edit = { find: 'n < 3', replace: 'n < 4', property: 'SmallInv' };
@@ -125,19 +128,19 @@ describe('changed code', () => {
     const { report, exitCode } = await verify(made);
     expect([exitCode, report.models[0]?.verdict]).toEqual([1, 'violation']);
     expect(report.problems.join('\n')).toMatch(/forbidden: .*Apply/);
-    // TLC's part is an old one, what the code did is not.
+    // TLC's result comes from the cache, but the replay of the code does not.
     expect([report.cached, report.models[0]?.cached]).toEqual([false, false]);
   });
 });
 
 const failing: [string, Record<string, string | object>, RegExp][] = [
   [
-    'the model has other states than its table says',
+    'the state count differs from models.json',
     { 'specs/models.json': { models: [{ ...toyModel, expect: { verdict: 'ok', distinct: 21 } }] } },
     /expects distinct 21; TLC finds 22/,
   ],
   [
-    'an invariant fails: the counterexample is shown',
+    'an invariant fails, and shows the counterexample',
     {
       'specs/Register.tla': toyFiles['specs/Register.tla'].replace("value' = c", "value' = value"),
       'specs/models.json': { models: [toyModel] },
@@ -155,7 +158,7 @@ const failing: [string, Record<string, string | object>, RegExp][] = [
     /missing: .*Answer/,
   ],
   [
-    'the code does what the model never does, under any arguments',
+    'the code takes an action that the model never enables for any arguments',
     {
       'specs/Register.tla': toyFiles['specs/Register.tla']
         .replace(
@@ -212,12 +215,12 @@ const failing: [string, Record<string, string | object>, RegExp][] = [
     /mutant T1[^]*find occurs 3 times/,
   ],
   [
-    'the mutant breaks another property than the one named',
+    'a mutant violates a different property than the one it names',
     { 'specs/mutants.json': [{ ...toyFiles['specs/mutants.json'][0], property: 'TypeOK' }] },
     /mutant T1 .* survived .* no violation of TypeOK/,
   ],
   [
-    'clients see what no register gives',
+    'a client history is not linearizable',
     {
       'test/register.ts': toyFiles['test/register.ts'].replace(
         "{ type: 'return', process: c, result: null, status: 'ok' }",
@@ -228,7 +231,7 @@ const failing: [string, Record<string, string | object>, RegExp][] = [
     /history is not linearizable/,
   ],
   [
-    'no client calls in any behaviour',
+    'no behaviour contains a client call',
     {
       'test/register.ts': toyFiles['test/register.ts'].replace('history(', 'unused('),
       'specs/models.json': { models: [toyModel] },
@@ -237,7 +240,7 @@ const failing: [string, Record<string, string | object>, RegExp][] = [
   ],
 ];
 
-describe('a violation, exit code 1, is found where', () => {
+describe('verify reports a violation and exits with 1 if', () => {
   for (const [title, change, words] of failing) {
     it(title, async () => {
       const { stdout, exitCode } = await commandHere(rewritten(change), ['verify', '--json'], {

@@ -1,5 +1,5 @@
-// Suites as vitest runs them, in a project of their own: what they are called, what they say of planted bugs,
-// what reruns in watch mode, and what is left of them without Java.
+// Runs conformance suites under Vitest in a separate project. Tests their titles, their messages
+// for seeded bugs, reruns in watch mode, and their behaviour without Java.
 import { spawn, type ChildProcess } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -54,7 +54,10 @@ function start(args: readonly string[], environment: NodeJS.ProcessEnv = {}): Ch
   });
 }
 
-/** What is printed until vitest waits for changes, each time anew. */
+/**
+ * Runs Vitest in watch mode. Each call of `round` returns the output up to the next time that
+ * Vitest waits for changes.
+ */
 class Watching {
   private readonly child: ChildProcess;
   private printed = '';
@@ -91,7 +94,7 @@ class Watching {
 }
 
 describe.skipIf(!hasJava)('in watch mode', () => {
-  it('runs a suite with names one can read, and again what a changed code or spec concerns', async () => {
+  it('runs a suite with readable titles, and reruns it when the code or the spec changes', async () => {
     const watching = new Watching();
     try {
       const first = await watching.round();
@@ -130,7 +133,7 @@ describe.skipIf(!hasJava)('in watch mode', () => {
 });
 
 describe.skipIf(!hasJava)('in guided mode', () => {
-  it('passes correct code as a sample, and shows the shrunk failure of wrong code', async () => {
+  it('passes correct code as not exhaustive, and shows the shrunk failure of faulty code', async () => {
     const test = `import { conformanceSuite } from 'bisim/vitest';
 import { lock } from './lockBinding.ts';
 const options = { mode: 'guided', guided: { steps: 100 } } as const;
@@ -155,7 +158,7 @@ conformanceSuite({ ...lock, name: 'more' }, { ...options, histories: 'kv', trace
 describe('without Java', () => {
   const noJava = { PATH: '/nowhere', JAVA_HOME: '', CI: '1' };
 
-  it('skips the suite and says why, where no graph is recorded', async () => {
+  it('skips the suite with a reason if no graph is recorded', async () => {
     const { exitCode, stdout } = await ended(start(['run'], noJava));
     expect(stdout).toContain(
       '↓ test/lock.test.ts > lock conforms to specs/Lock.tla > Lock (no Java, and no recorded graph)',
@@ -165,7 +168,7 @@ describe('without Java', () => {
   }, 180_000);
 
   it.skipIf(!hasJava)(
-    'runs on the recorded graph, finds a bug by it, and refuses one of an older spec',
+    'uses the recorded graph, finds a bug with it, and refuses a graph of an older spec',
     async () => {
       const recording = spawn(process.execPath, [cli, 'verify', '--record'], {
         cwd: root,
@@ -193,14 +196,14 @@ describe('bisimPlugin', () => {
   const { transform } = bisimPlugin();
   const binding = join(repository, 'test/toolkit/examples/lock/binding.ts');
 
-  it('makes the module that names a spec depend on it, its modules and its cfg', () => {
+  it("makes a binding module depend on its spec, the spec's modules and its cfg", () => {
     const made = transform(readFileSync(binding, 'utf8'), binding)?.code ?? '';
     const added = made.split('\n').filter((line) => line.endsWith('?raw";'));
     const imports = added.map((line) => /\w+\.\w+(?=\?)/.exec(line)?.[0]);
     expect(imports).toEqual(['Lock.cfg', 'Lock.tla']);
   });
 
-  it('leaves other modules as they are', () => {
+  it('leaves other modules unchanged', () => {
     expect(transform("export const spec = 'specs/Lock.tla';", binding)).toBeUndefined();
     expect(transform("defineBinding({ spec: 'specs/Nothing.tla' })", binding)).toBeUndefined();
     expect(

@@ -1,4 +1,4 @@
-// The matchers of bisim/vitest: what they accept, and what they say when they do not.
+// Tests the matchers of bisim/vitest: what they accept, and their failure messages.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -17,7 +17,7 @@ const { specIn } = writtenSpecs();
 
 const model = '../examples/twoPhase/TwoPhase.cfg';
 
-/** The example seen from this file's project. */
+/** The two-phase example, with its spec path relative to the root of this repository. */
 const bound: Binding<System> = { ...twoPhase, spec: 'test/toolkit/examples/twoPhase/TwoPhase.tla' };
 const withActions = (actions: Partial<Binding<System>['actions']>): Binding<System> =>
   defineBinding<System>({
@@ -33,12 +33,12 @@ async function messageOf(failing: Promise<unknown>): Promise<string> {
 }
 
 describe.skipIf(!hasJava)('toConform', () => {
-  it('accepts code that is the model, by edges and by tours', async () => {
+  it('accepts conforming code in edge mode and in tours mode', async () => {
     await expect(bound).toConform({ model });
     await expect(bound).toConform({ model, mode: 'tours' });
   });
 
-  it('says the step, the shortest way there and what the model allows', async () => {
+  it('reports the failing step, the shortest path to it and the steps that the model allows', async () => {
     const hasty = withActions({
       Commit: (s) =>
         decide({ ...s, managers: new Map() }, 'commit') && {
@@ -52,7 +52,7 @@ describe.skipIf(!hasJava)('toConform', () => {
     expect(message).not.toContain('replayGraph');
   });
 
-  it('takes the word of the engine for an unsafe model while vitest watches', async () => {
+  it("trusts the engine's verdict on an unsafe model in watch mode", async () => {
     const spec = await specIn(
       'Unsafe',
       "VARIABLE on\nInit == on = FALSE\nFlip == on' = ~on\nNext == Flip\nOffInv == ~on",
@@ -73,7 +73,7 @@ describe.skipIf(!hasJava)('toConform', () => {
     expect(message).toMatch(/OffInv[^]*Flip[^]*Reported by the built-in engine/);
   });
 
-  it('finds by tours a step that the code does not take', async () => {
+  it('finds a step that the code refuses in tours mode', async () => {
     const deaf = withActions({
       ReadVote: (s, _, vote: Message) =>
         vote.type === 'prepared' && vote.rm === 'rm2' ? undefined : readVote(s, vote),
@@ -94,11 +94,11 @@ describe.skipIf(!hasJava)('toBeBehaviorOf', () => {
     { state: { rmState: { rm1: 'aborted', rm2: 'prepared', rm3: 'working' } } },
   ];
 
-  it('accepts steps of the model, told as far as they were seen', async () => {
+  it('accepts partially observed steps of the model', async () => {
     await expect(steps).toBeBehaviorOf(bound, { model });
   });
 
-  it('says the last step that fits, what the model allows there, and what differs', async () => {
+  it('reports the last matching step, the steps that the model allows and the differences', async () => {
     const wrong = [
       ...steps.slice(0, 3),
       {
@@ -156,17 +156,17 @@ describe.skipIf(!hasJava)('toBeBehaviorOf', () => {
     [[{ action: 'Abort', state: new Map([['decision', 'commit']]) }], 'objects keyed by name'],
     [[{ args: { rm: 'rm9' } }], 'neither an action nor a variable'],
     [[{ action: 'Comit' }], 'the spec has no action Comit'],
-  ])('has no answer for %j, also under not', async (given, says) => {
+  ])('throws for %j, even when negated', async (given, says) => {
     expect(await messageOf(expect(given).toBeBehaviorOf(bound, { model }))).toContain(says);
     expect(await messageOf(expect(given).not.toBeBehaviorOf(bound, { model }))).toContain(says);
   });
 
-  it('takes steps with fields of their own, also once its test is over', ({ onTestFinished }) => {
+  it('accepts steps with custom fields, even after its test has finished', ({ onTestFinished }) => {
     const logged = steps.map((step, at) => ({ ...step, at }));
     onTestFinished(() => expect(logged).toBeBehaviorOf(bound, { model }));
   });
 
-  it.fails('fails a test that does not wait for it', () => {
+  it.fails('fails a test that does not await it', () => {
     void expect(steps).toBeBehaviorOf(bound, { model });
   });
 
@@ -190,7 +190,7 @@ describe('toBeLinearizable', () => {
   };
   const fresh = { ...put, process: 2, op: 'get', value: null, result: 1, invoke: 2, return: 3 };
 
-  it('accepts a read of what was written before', () => {
+  it('accepts a read of a previously written value', () => {
     expect([put, fresh]).toBeLinearizable();
   });
 
@@ -200,7 +200,7 @@ describe('toBeLinearizable', () => {
     expect(() => expect([put, stale]).toBeLinearizable()).toThrow(/is not linearizable[^]*get "k"/);
   });
 
-  it('never accepts a history without operations, and refuses a model it does not know', () => {
+  it('never accepts an empty history, and refuses an unknown model', () => {
     expect(() => expect([]).toBeLinearizable()).toThrow('nothing was checked');
     expect(() => expect([]).not.toBeLinearizable()).toThrow('nothing was checked');
     expect(() => expect([put]).toBeLinearizable('kw')).toThrow('unknown history model kw');
@@ -222,7 +222,7 @@ describe.skipIf(!hasJava)('trace files', () => {
   const write = (...states: object[]): void =>
     writeFileSync(file, JSON.stringify({ vars: Object.keys(start), states }));
 
-  it('are behaviours of the model, or not, by their states and actions', async () => {
+  it('are checked against the model by their states and actions', async () => {
     write(start, abort);
     await expect(file).toBeBehaviorOf(bound, { model });
     write(start, { ...abort, decision: 'commit' });
@@ -230,7 +230,7 @@ describe.skipIf(!hasJava)('trace files', () => {
     expect(message).toContain('decision: trace "commit", model "abort"');
   });
 
-  it('are run on the code, each a check of its own', async () => {
+  it('are each replayed on the code as a separate check', async () => {
     write(start, abort);
     const from = fileURLToPath(import.meta.url);
     const { files } = await boundModel(bound, {
