@@ -1,4 +1,7 @@
-/** What several writers write at once, of any length and alphabet, is read back from what each gives. */
+/**
+ * Tests that strings of any length and alphabet round-trip when several writers are used at the
+ * same time.
+ */
 import { fc, it } from '@fast-check/vitest';
 import { expect } from 'vitest';
 import { ByteReader, ByteWriter } from '../../src/world/bytes.ts';
@@ -12,7 +15,7 @@ const text = fc.oneof(
 const step = fc.record({ writer: fc.nat(3), text, isTaken: fc.boolean() });
 
 it.prop([fc.array(step, { maxLength: 60 })], { seed, numRuns: 200 })(
-  'writers share what they write to, and never each other’s bytes',
+  'writers that share a buffer never overwrite each other’s bytes',
   (steps) => {
     const writers = Array.from({ length: 4 }, () => new ByteWriter());
     const open: string[][] = writers.map(() => []);

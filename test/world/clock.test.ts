@@ -1,8 +1,10 @@
-/** Work that comes again and again wakes a process once for all of it. */
+/**
+ * Tests that periodic timers are coalesced, so that the process wakes up once for all that are due.
+ */
 import { expect, it } from 'vitest';
 import { realClock } from '../../src/world/clock.ts';
 
-it('does at once what is due about the same time, each at its own pace', async () => {
+it('runs timers that are due at about the same time in one batch, each at its own period', async () => {
   const turns: string[][] = [];
   let turn: string[] | undefined;
   const note = (name: string) => () => {

@@ -1,4 +1,4 @@
-/** One suite for every disk: the real one, and the one of the simulation. */
+/** Runs the same tests against the real, simulated and in-memory disks. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -19,7 +19,7 @@ const disks: Record<string, () => Promise<Disk>> = {
     return realDisk(join(folder, 'data'));
   },
   'the simulated disk': async () => new SimulatedDisk(),
-  'the disk in memory': async () => memoryDisk(),
+  'the in-memory disk': async () => memoryDisk(),
 };
 
 for (const [name, make] of Object.entries(disks)) {
@@ -29,7 +29,7 @@ for (const [name, make] of Object.entries(disks)) {
       disk = await make();
     });
 
-    it('gives back what was written, and less where the file ends', async () => {
+    it('reads back written data, with a short read at the end of the file', async () => {
       const file = await disk.open('a', 'create');
       expect(await file.write(Buffer.from('world'), 6)).toBe(5);
       expect(await file.write(Buffer.from('hello '), 0)).toBe(6);
@@ -41,7 +41,7 @@ for (const [name, make] of Object.entries(disks)) {
       await file.close();
     });
 
-    it('gives any part of a file past its cache, and less where the file ends', async () => {
+    it('reads any range while bypassing the page cache, with a short read at the end of the file', async () => {
       const bytes = Buffer.alloc(1_100_003, 'of a length that no block has');
       await writeWhole(disk, 'a', bytes);
       const parts = [0, 70_001, 1_100_000, 2_000_000].flatMap((position) =>
@@ -55,7 +55,7 @@ for (const [name, make] of Object.entries(disks)) {
       await expect(none).rejects.toMatchObject({ code: 'ENOENT' });
     });
 
-    it('takes writes of a file that is synced often, and a new length', async () => {
+    it('supports writes and truncation of a file that is opened for frequent syncs', async () => {
       await (await disk.open('a', 'create')).close();
       const file = await disk.open('a', 'existing', true);
       for (const [position, text] of ['one', 'two', 'six'].entries()) {
@@ -68,7 +68,7 @@ for (const [name, make] of Object.entries(disks)) {
       await file.close();
     });
 
-    it('keeps what a closed file holds', async () => {
+    it('retains the content of a closed file', async () => {
       const file = await disk.open('a', 'create');
       await file.write(Buffer.from('x'), 0);
       await file.close();
@@ -77,7 +77,7 @@ for (const [name, make] of Object.entries(disks)) {
       await again.close();
     });
 
-    it('lists names in order, after renaming and removing', async () => {
+    it('lists file names in sorted order after a rename and a removal', async () => {
       for (const file of ['c', 'a', 'b']) await (await disk.open(file, 'create')).close();
       await disk.rename('c', 'd');
       await disk.remove('a');
@@ -85,7 +85,7 @@ for (const [name, make] of Object.entries(disks)) {
       expect(await disk.list()).toEqual(['b', 'd']);
     });
 
-    it('is held by one at a time under a name, and free when it is released', async () => {
+    it('grants a named lock to one holder at a time, until it is released', async () => {
       const release = await disk.lock('lock');
       expect(release).toBeDefined();
       expect(await disk.lock('lock')).toBeUndefined();
@@ -96,7 +96,7 @@ for (const [name, make] of Object.entries(disks)) {
       )?.();
     });
 
-    it('makes no file over another, and opens none that is missing', async () => {
+    it('refuses to create an existing file or to open a missing one', async () => {
       await (await disk.open('a', 'create')).close();
       await expect(disk.open('a', 'create')).rejects.toThrow(/EEXIST/);
       await expect(disk.open('b', 'existing')).rejects.toThrow(/ENOENT/);

@@ -1,4 +1,7 @@
-/** One suite for the real world and the simulated one: what services rely on holds in both. */
+/**
+ * Runs the same tests against the real and the simulated platform, so that the guarantees that
+ * services rely on hold in both.
+ */
 import { describe, expect, it } from 'vitest';
 import { realClock } from '../../src/world/clock.ts';
 import type { Clock } from '../../src/world/clock.ts';
@@ -9,7 +12,10 @@ import { Network } from '../simulation/network.ts';
 import { ProcessLife } from '../simulation/processLife.ts';
 import { SeededRandom } from '../simulation/seededRandom.ts';
 
-/** Two processes, and how to let what they do come to its end. */
+/**
+ * A clock and the network interfaces of two processes. `done` runs the platform until the given
+ * promise settles.
+ */
 interface World {
   readonly clock: Clock;
   readonly wires: readonly [Wire, Wire];
@@ -52,8 +58,8 @@ const worlds: Record<string, () => World> = {
 const host = '127.0.0.1';
 const nothing = (): void => undefined;
 
-describe.each(Object.entries(worlds))('the %s world', (_, make) => {
-  it('brings frames whole and in order, in both directions, and tells both ends of the end', async () => {
+describe.each(Object.entries(worlds))('the %s platform', (_, make) => {
+  it('delivers frames intact and in order in both directions, and notifies both ends of a close', async () => {
     const { wires, port, done } = make();
     const [there, here] = wires;
     const frames = Array.from({ length: 200 }, (_, i) => Buffer.alloc(i % 7, i));
@@ -81,7 +87,7 @@ describe.each(Object.entries(worlds))('the %s world', (_, make) => {
     expect(ends.sort()).toEqual(['here', 'there']);
   });
 
-  it('hands frames to another reader from then on, and sends nothing on a link that closed', async () => {
+  it('passes later frames to a replaced handler, and sends nothing on a closed link', async () => {
     const { wires, port, done } = make();
     const [there, here] = wires;
     const seen: string[] = [];
@@ -109,13 +115,13 @@ describe.each(Object.entries(worlds))('the %s world', (_, make) => {
     expect(seen).toEqual(['first a', 'second b']);
   });
 
-  it('refuses a link to where nobody listens', async () => {
+  it('refuses a connection to a port that has no listener', async () => {
     const { wires, done } = make();
     const dialled = wires[1].connect({ host, port: 1 }, { frame: nothing, closed: nothing });
     await expect(done(dialled)).rejects.toThrow(/ECONNREFUSED/);
   });
 
-  it('runs timers in the order of their times, none early, and none that was cancelled', async () => {
+  it('runs timers in time order, never early, and not after they are cancelled', async () => {
     const { clock, done } = make();
     const seen: string[] = [];
     const beganMs = clock.nowMs();

@@ -1,4 +1,6 @@
-/** Frames come out of a stream of bytes whole and in order, however it is cut into pieces. */
+/**
+ * Tests that frames are decoded intact and in order, however the byte stream is split into chunks.
+ */
 import { fc, it } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
 import { Malformed } from '../../src/world/bytes.ts';
@@ -26,7 +28,7 @@ function readInPieces(bytes: Buffer, cuts: readonly number[]): Buffer[] {
 
 describe('frames', () => {
   it.prop([contents, fc.array(fc.nat())], { seed, numRuns: 500 })(
-    'come whole and in order',
+    'are decoded intact and in order',
     (sent, cuts) => {
       const got = readInPieces(Buffer.concat(sent.map(frame)), cuts);
       expect(got.map((each) => [...each])).toEqual(sent.map((each) => [...each]));
@@ -34,7 +36,7 @@ describe('frames', () => {
   );
 
   it.prop([contents, fc.nat(), fc.integer({ min: 1, max: 255 })], { seed, numRuns: 500 })(
-    'are refused, or not yet whole, from the first damaged byte on',
+    'are rejected or remain incomplete from the first corrupted byte onwards',
     (sent, place, change) => {
       const bytes = Buffer.concat(sent.map(frame));
       const at = place % bytes.length;
@@ -53,7 +55,7 @@ describe('frames', () => {
     },
   );
 
-  it('are refused by their length alone where they are too large', () => {
+  it('are rejected from their length field alone if they are too large', () => {
     const head = Buffer.alloc(8);
     head.writeUInt32LE(frameBytesMax + 1, 0);
     expect(() => [...wholeOf(new FrameReader(), head)]).toThrow(Malformed);

@@ -1,4 +1,4 @@
-/** A queue gives what an array would that is taken from its front. */
+/** Tests the queue against an array with `push` and `shift` as the reference model. */
 import { fc, it } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
 import { Queue } from '../../src/world/queue.ts';
@@ -14,7 +14,7 @@ const steps = fc.array(
 );
 
 describe('a queue', () => {
-  it.prop([steps], { seed, numRuns: 1_000 })('is an array that is taken from its front', (all) => {
+  it.prop([steps], { seed, numRuns: 1_000 })('behaves like an array that is consumed from the front', (all) => {
     const queue = new Queue<number>();
     let array: number[] = [];
     for (const step of all) {

@@ -1,4 +1,7 @@
-/** Links over sockets: what a peer does to one of them, the others and the listener do not feel. */
+/**
+ * Tests links over real sockets. A peer that misbehaves on one link must not affect other links or
+ * the listener.
+ */
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
@@ -10,7 +13,7 @@ import type { Link, Listener } from '../../src/world/wire.ts';
 const address = { host: '127.0.0.1', port: 0 };
 const stalledMs = 40;
 
-/** What a listener, and whoever speaks to it, was told. */
+/** Records the frames and close reasons of a listener or a client, and echoes each frame. */
 class Seen {
   readonly got: string[] = [];
   readonly reasons: (string | undefined)[] = [];
@@ -52,10 +55,10 @@ const dial = async (): Promise<Socket> => {
 
 describe('a listener', () => {
   it.each([
-    ['says nothing', Buffer.alloc(0)],
-    ['sends a part of a head', frame(Buffer.from('abc')).subarray(0, 5)],
-    ['sends a part of a frame', frame(Buffer.from('abc')).subarray(0, 10)],
-  ])('drops a peer that %s, and keeps one that waits between frames', async (_, bytes) => {
+    ['sends nothing', Buffer.alloc(0)],
+    ['sends a partial header', frame(Buffer.from('abc')).subarray(0, 5)],
+    ['sends a partial frame', frame(Buffer.from('abc')).subarray(0, 10)],
+  ])('drops a peer that %s, but keeps one that is idle between frames', async (_, bytes) => {
     const patient = await dial();
     patient.write(frame(Buffer.from('whole')));
     await seen.until(() => seen.got.length > 0);
@@ -71,10 +74,10 @@ describe('a listener', () => {
   });
 
   it.each([
-    ['a length beyond what is held', Buffer.from([0xff, 0xff, 0xff, 0x7f, 0, 0, 0, 0])],
+    ['a length far above the limit', Buffer.from([0xff, 0xff, 0xff, 0x7f, 0, 0, 0, 0])],
     ['a frame that is one byte too large', lengthOf(frameBytesMax + 1)],
-    ['noise', Buffer.from('GET / HTTP/1.1\r\n\r\n')],
-  ])('closes a link that brings %s', async (_, bytes) => {
+    ['garbage', Buffer.from('GET / HTTP/1.1\r\n\r\n')],
+  ])('closes a link that receives %s', async (_, bytes) => {
     const socket = await dial();
     socket.write(bytes);
     await once(socket, 'close');
@@ -82,7 +85,7 @@ describe('a listener', () => {
     expect([seen.got, seen.reasons[0]]).toEqual([[], expect.stringMatching(/frame/)]);
   });
 
-  it('lets what was sent leave when it closes', async () => {
+  it('flushes sent frames when it closes', async () => {
     const client = new Seen();
     const link = await realWire.connect(listener.address, client.events);
     link.send(Buffer.from('asked'));
