@@ -92,11 +92,7 @@ const notOfSchema = 'The provided key element does not match the schema';
 const noEmpty = (kind: string, name: string): string =>
   'One or more parameter values are not valid. The AttributeValue for a key attribute cannot ' +
   `contain an empty ${kind} value. Key: ${name}`;
-/**
- * 2043 bytes, just under the limit. The runner replaces `KEY` only where it is a whole string, so
- * this prefix is not expanded to the case's 8-character key.
- */
-const longest = `KEY${'x'.repeat(2040)}`;
+const longest = 'x'.repeat(2048);
 const long = 'x'.repeat(2049);
 const ofHash = `${invalid}Size of hashkey has exceeded the maximum size limit of2048 bytes`;
 const ofRange = `${invalid}Aggregated size of all range keys has exceeded the size limit of 1024 bytes`;
