@@ -27,15 +27,14 @@ describe.skipIf(!hasJava)('readSpec', () => {
   });
 
   it.each([
-    ['Syntax', "VARIABLE x\nInit == x = 0\nNext == x' = x + + 1", 5, /Encountered/],
+    ['Syntax', "VARIABLE x\nInit == x = 0\nNext == x' = x + + 1", 4, /Encountered/],
     ['Meaning', "VARIABLE x\nInit == x = 0\nNext == x' = y", 4, /Unknown operator: `y'/],
   ])('reports the location and message of a SANY error: %s', async (name, body, line, words) => {
     await expect(readSpec({ module: await specIn(name, body) })).rejects.toMatchObject({
       code: 'parse',
-      location: { file: `${name}.tla`, line: expect.any(Number) },
+      location: { file: `${name}.tla`, line },
       message: expect.stringMatching(words),
     });
-    expect(line).toBeGreaterThan(0);
   });
 
   it('reads a spec with proofs even if TLAPS is not installed', async () => {
