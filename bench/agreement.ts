@@ -1,9 +1,11 @@
 /**
- * The engine against TLC with one worker, on a folder of specs: verdict and property of each model, and its states,
- * steps and levels where nothing is wrong. A cfg belongs to the module beside it whose name its own begins with. What
- * SANY and TLC said is kept by content. It exits with 1 where the two differ.
+ * Compares the engine with single-worker TLC on a directory of specs. For each model it compares
+ * the verdict and the violated property or, if the model passes, the number of distinct states and
+ * the depth. A cfg belongs to the module in its directory whose name is the longest prefix of its
+ * own. The results of SANY and TLC are cached by content. Exits with 1 if the two checkers
+ * disagree.
  *
- * npm run bench -- agreement FOLDER [text in the cfg's path]
+ * Usage: npm run bench -- agreement FOLDER [text in the cfg's path]
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
@@ -29,7 +31,7 @@ type Counts = Pick<TlcResult, 'distinct' | 'depth'>;
 
 interface Agreement {
   readonly kind: 'same' | 'different' | 'left';
-  /** What both say, what each says, or why there is nothing to compare. */
+  /** The shared result, the two different results, or the reason why the model was skipped. */
   readonly why: string;
 }
 
@@ -41,7 +43,7 @@ function moduleOf(cfg: string): string | undefined {
   return longest && join(dirname(cfg), longest);
 }
 
-/** Without the steps: TLC counts one again for each way in which a guard under `\A` holds. */
+/** Omits the step count: TLC counts a step once for each way in which a guard under `\A` holds. */
 const countsText = ({ distinct, depth }: Counts): string =>
   `ok, ${distinct} distinct, depth ${depth}`;
 
@@ -50,13 +52,13 @@ const engineText = (found: Found): string =>
 
 interface Said {
   readonly text: string;
-  /** There is something that the engine may be measured by. */
+  /** Whether TLC reached a verdict on safety, which can be compared with the engine's. */
   readonly isSafety: boolean;
 }
 
 function saidBy(tlc: TlcResult): Said {
   const { verdict, kind, property = '', message } = tlc;
-  // Temporal properties are TLC's alone, and it stops where one is violated.
+  // Only TLC checks temporal properties, and it stops searching when one is violated.
   const isSafety = verdict !== 'unknown' && kind !== 'liveness';
   if (verdict === 'ok') return { text: countsText(tlc), isSafety };
   const what = `${kind} ${property}`.trim();
@@ -95,7 +97,7 @@ async function agreement(module: string, cfg: string): Promise<Agreement> {
 
 async function compare(cfg: string): Promise<Agreement> {
   const module = moduleOf(cfg);
-  if (module === undefined) return { kind: 'left', why: 'no module of that name stands beside it' };
+  if (module === undefined) return { kind: 'left', why: 'no matching module in the same directory' };
   try {
     return await agreement(module, cfg);
   } catch (error) {

@@ -1,9 +1,9 @@
 /**
- * What archiving and scrubbing cost: so many MB of writes of 1 KB, each of a key of its own, archived
- * by the archiver of a node into a directory; the archive verified, a replica rebuilt from it alone,
- * and the checksum of a live copy, which the rebuilt one must have.
+ * Measures the cost of archiving and scrubbing. A node's archiver stores the given number of
+ * megabytes of 1 KB writes, each to a different key, in a directory. The benchmark then verifies
+ * the archive, rebuilds a replica from it, and compares that replica's checksum with a live copy's.
  *
- *   npm run bench -- archive [MB]
+ * Usage: npm run bench -- archive [MB]
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -35,12 +35,12 @@ async function timed<T>(what: string, work: () => Promise<T>): Promise<T> {
   const rate = (per: number): string => (megabytes / per).toFixed(0);
   console.log(
     `${what}: ${seconds.toFixed(1)} s, ${cpuSeconds.toFixed(1)} CPU s; ` +
-      `${rate(seconds)} MB/s, ${rate(cpuSeconds)} a CPU second`,
+      `${rate(seconds)} MB/s, ${rate(cpuSeconds)} per CPU second`,
   );
   return result;
 }
 
-/** Values that do not compress: what a disk and a digest have to do. */
+/** The values are pseudorandom so that compression does not reduce the work being measured. */
 function commands(): Command[] {
   let state = 1;
   const digits = (): string => {

@@ -1,12 +1,16 @@
 /**
- * A region of three durable nodes and its endpoint against dynalite, one process in memory, in turns: the
- * same signed requests over 64 connections, items of 1 KB. How many come back, what one costs in CPU by
- * process, and how long one takes at half of that rate, beside the machine's own write and fdatasync.
+ * Compares the endpoint of a region of three durable nodes with dynalite, a single in-memory
+ * process. They take turns serving the same signed requests for 1 KB items over 64 connections. The
+ * benchmark reports the throughput, the CPU time per request in each process, and the latency at
+ * half the maximum rate, next to the latency of a raw write and fdatasync.
  *
- * Usage: npm run bench -- endpoint [--seconds N] [--warm SECONDS] [--rounds N] [--groups N] [--connections N]
- *        [--only put,get,update,query,transact] [--alone] [--bare] [--profile FOLDER]
- * --alone leaves dynalite out; --bare has a second region of ours instead, without a metadata service;
- * --profile writes a CPU profile of every process of the region. Exit code 1 where an operation failed.
+ * Usage: npm run bench -- endpoint [--seconds N] [--warm SECONDS] [--rounds N] [--groups N]
+ *        [--connections N] [--only put,get,update,query,transact] [--alone] [--bare]
+ *        [--profile FOLDER]
+ *
+ * --alone omits dynalite. --bare replaces it with a second triad region that has no metadata
+ * service. --profile writes a CPU profile of each of the region's processes. Exits with 1 if an
+ * operation failed.
  */
 import { execFileSync, fork } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -39,7 +43,7 @@ const seconds = Number(values.seconds);
 const names = values.only.split(',') as OperationName[];
 for (const name of names) {
   if (name in operations) continue;
-  throw new Error(`--only ${name}: there are ${Object.keys(operations).join(', ')}`);
+  throw new Error(`--only ${name}: expected one of ${Object.keys(operations).join(', ')}`);
 }
 
 const cwd = resolve(import.meta.dirname, '..');
@@ -49,7 +53,7 @@ const load = fork(join(import.meta.dirname, 'endpoint/load.ts'), {
 });
 const ask = <T>(asked: Asked): Promise<T> =>
   new Promise((done, failed) => {
-    const ended = (): void => failed(new Error('the client process has ended'));
+    const ended = (): void => failed(new Error('the load generator exited'));
     load.once('exit', ended);
     load.once('message', (answer) => {
       load.off('exit', ended);
@@ -60,7 +64,7 @@ const ask = <T>(asked: Asked): Promise<T> =>
 
 interface Measured extends Loaded {
   readonly perSecond: number;
-  /** CPU µs of one operation, by process; without the client's. */
+  /** CPU microseconds per operation in each server process. The client is not counted. */
   readonly cost: ReadonlyMap<string, number>;
 }
 
@@ -101,7 +105,7 @@ async function compare(op: OperationName, targets: readonly Target[], folder: st
   const full = targets.map((): Measured[] => []);
   const half = targets.map((): Measured[] => []);
   const machineMs: number[] = [];
-  // What is compiled while it is measured tells of the compiler.
+  // Warms up first, so that JIT compilation is not measured.
   for (const target of targets)
     await measured(target, { op, connections, seconds: Number(values.warm) });
   for (let round = 0; round < Number(values.rounds); round += 1) {
@@ -122,7 +126,7 @@ async function compare(op: OperationName, targets: readonly Target[], folder: st
     theirs === undefined ? '' : `${(ours! / theirs).toFixed(2)} times ${targets[1]!.name}; `;
   const p99Ms = median(half[0]!.map((run) => run.p99Ms));
   console.log(
-    `${op}: ${ratio}p99 at half the rate ${p99Ms.toFixed(1)} ms, of the machine's own write and ` +
+    `${op}: ${ratio}p99 at half the rate ${p99Ms.toFixed(1)} ms, p99 of a raw write and ` +
       `fdatasync ${median(machineMs).toFixed(1)} ms; load ${loadavg()[0]!.toFixed(1)}`,
   );
 }
@@ -148,7 +152,7 @@ async function run(): Promise<void> {
     if (bare) targets.push(await startTriad(other));
     const peer = alone || bare ? undefined : await startDynalite();
     if (peer !== undefined && 'missing' in peer) {
-      console.log(`dynalite could not be installed, and is left out: ${peer.missing}`);
+      console.log(`dynalite is skipped because it could not be installed: ${peer.missing}`);
     } else if (peer !== undefined) targets.push(peer);
     console.log(
       `${cpus().length} × ${cpus()[0]?.model}, node ${process.version}; ${diskKind(folder)}; ` +

@@ -1,8 +1,9 @@
 /**
- * The engine against TLC with one worker, on the project's own models without liveness: CPU seconds of whole processes,
- * starts included, in turns. What the toolkit keeps of a spec by content is there from a load before.
+ * Compares the engine with single-worker TLC on the project's own models without liveness
+ * properties. They take turns, and the benchmark reports the CPU seconds of whole processes,
+ * including startup. Each spec is loaded once beforehand to fill the toolkit's cache.
  *
- * npm run bench -- engine [text in the cfg's name] [runs]
+ * Usage: npm run bench -- engine [text in the cfg's name] [runs]
  */
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -27,7 +28,7 @@ const engineRun = `
 `;
 
 function byEngine(source: object, how: 'load' | 'search' = 'search'): number {
-  // As `bisim check --watch` has it.
+  // The same V8 flag that `bisim check --watch` uses.
   const flags = ['--interrupt-budget=1000000'];
   const args = [
     ...flags,

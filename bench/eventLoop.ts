@@ -1,7 +1,8 @@
 /**
- * How long the asynchronous check keeps others from the thread: CPU time of its turns between two
- * visits of the event loop, of all threads of the process, collector and compiler included: median,
- * 99th percentile, longest. 50 ms are allowed.
+ * Measures how long the asynchronous linearizability check blocks the event loop. It reports the
+ * median, 99th percentile and maximum CPU time per event loop turn, counting all threads of the
+ * process, including the garbage collector and the compiler. The target is at most 50 ms.
+ *
  * Usage: npm run bench -- eventLoop [--operations N] [--seed N]
  */
 import { parseArgs } from 'node:util';
@@ -45,7 +46,7 @@ async function measure(name: string, columns: History.Columns): Promise<void> {
   const shown = (share: number): string =>
     (turns[Math.floor(share * (turns.length - 1))] ?? 0).toFixed(1);
   console.log(
-    `${name.padEnd(40)} ${verdict.padEnd(9)} ${turns.length} turns, CPU ms of a turn: ` +
+    `${name.padEnd(40)} ${verdict.padEnd(9)} ${turns.length} turns, CPU ms per turn: ` +
       `median ${shown(0.5)}, 99 % ${shown(0.99)}, longest ${shown(1)}`,
   );
 }

@@ -1,9 +1,10 @@
 /**
- * Steps per CPU second of `bisim replay --exec` on two-phase commit with five managers, in Go and in
- * Python. The time is that of the whole command and its adapter, once TLC's graph is cached. Offers
- * of disabled actions are made, but do not count as steps. Linux only.
+ * Measures the steps per CPU second of `bisim replay --exec` on two-phase commit with five resource
+ * managers, in Go and in Python. The time covers the whole command and its adapter, once TLC's
+ * graph is cached. Disabled actions are attempted, but do not count as steps. Linux only.
  *
- * Usage: npm run bench -- exec [rounds]      Target: 25,000 steps per CPU second.
+ * Usage: npm run bench -- exec [rounds]
+ * Target: 25,000 steps per CPU second.
  */
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

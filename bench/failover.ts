@@ -1,10 +1,10 @@
 /**
- * How long a group takes no writes when its leadership moves, as clients see it: the time between
- * the last acknowledged write before and the first one after, over rounds of
- *   killed   kill -9 of the leader's process
- *   ended    SIGTERM of it: a planned hand-off, after which the process ends
- *   moved    a hand-off of a leader that lives on (its fsyncs take long, by strace; --slow)
- * Eight clients write without a pause, each its own keys.
+ * Measures how long a group accepts no writes when its leader changes, as clients see it: the
+ * longest gap between two acknowledged writes. Eight clients write continuously, each to its own
+ * keys. The scenarios are:
+ * - killed: the leader's process gets SIGKILL.
+ * - ended: it gets SIGTERM, hands off leadership and exits.
+ * - moved (with --slow): strace delays the leader's fsyncs, so it hands off but keeps running.
  *
  * Usage: npm run bench -- failover [--rounds N] [--lease MS] [--slow] [--only NAME]
  */
@@ -33,14 +33,14 @@ const rounds = Number(values.rounds);
 const writers = 8;
 const pollMs = 20;
 const withinMs = 60_000;
-/** Without a disturbance the longest gap of so long is what the machine itself makes. */
+/** The longest gap in a fault-free window of this length shows the machine's own noise. */
 const calmMs = 1_000;
-/** For a lease after its start a process may not be counted on to have granted none. */
+/** For one lease period after it starts, a process must assume that it has granted a lease. */
 const restedMs = Number(values.lease) + 500;
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
 const rest = (ms: number): Promise<void> => new Promise((done) => setTimeout(done, ms));
 
-/** Acknowledged writes, and the longest time without one since it was asked last. */
+/** Writes continuously, and tracks the longest gap between acknowledgements. */
 class Writes {
   #lastMs = performance.now();
   #longestMs = 0;
@@ -49,7 +49,7 @@ class Writes {
 
   constructor(client: Client) {
     this.#running = Promise.all(Array.from({ length: writers }, (_, i) => this.#run(client, i)));
-    // Whoever ends them is told; where something else failed first, that is.
+    // Avoids an unhandled rejection. The caller gets the error when it stops the writers.
     this.#running.catch(() => undefined);
   }
 
@@ -66,7 +66,7 @@ class Writes {
     this.#longestMs = 0;
   }
 
-  /** The gap that stands out: of those that ended since `begin`, and one that lasts. */
+  /** The longest gap since the last reset, including a gap that is still open. */
   get longestMs(): number {
     return Math.max(this.#longestMs, performance.now() - this.#lastMs);
   }
@@ -86,10 +86,10 @@ async function until(dev: DevRegion, right: (status: RegionStatus) => boolean): 
     if (status !== undefined && right(status)) return status.groups[0]!.leader;
     await rest(pollMs);
   }
-  throw new Error(`the region does not come back: ${JSON.stringify(status)}`);
+  throw new Error(`the region did not recover: ${JSON.stringify(status)}`);
 }
 
-/** All of it is there, as before a disturbance. */
+/** Whether every node and storage replica is up and caught up, and every group has a leader. */
 const isWhole = ({ nodes, groups }: RegionStatus): boolean =>
   nodes.every(({ up }) => up) &&
   groups.every(({ leader, members }) => {
@@ -99,7 +99,7 @@ const isWhole = ({ nodes, groups }: RegionStatus): boolean =>
     return leader !== '' && stands;
   });
 
-/** Disturbs the leader; gives what ends the disturbance. */
+/** Injects a fault into the leader, and returns a function that removes the fault. */
 type Disturb = (dev: DevRegion, leader: string) => () => Promise<void>;
 const nothing = (): Promise<void> => Promise.resolve();
 

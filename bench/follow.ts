@@ -1,6 +1,6 @@
 /**
- * CPU time and peak memory of `bisim validate` on standard input. No state of the spec repeats, so
- * any table of states or values would grow with the log. Exits with 1 above 300 MB.
+ * Measures the CPU time and peak memory of `bisim validate` on standard input. No state of the spec
+ * repeats, so any table of states or values would grow with the log. Exits with 1 above 300 MB.
  *
  * Usage: npm run bench -- follow [events,events…]
  */

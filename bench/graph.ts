@@ -1,8 +1,9 @@
 /**
- * How fast a dot dump is read from a file, values built, and what the graph costs in memory.
- * Without a dump TLC writes one first: 190,080 states, 866,592 edges, with functions and messages.
+ * Measures how fast a dot dump is parsed into a state graph, including its values, and how much
+ * memory the graph takes. If no dump is given, TLC first writes one of 190,080 states and 866,592
+ * edges, whose states contain functions and messages.
  *
- * npx jiti bench/graph.ts [DUMP.dot | -] [times]
+ * Usage: npx jiti bench/graph.ts [DUMP.dot | -] [times]
  */
 import { createReadStream, createWriteStream, mkdtempSync, rmSync, statSync } from 'node:fs';
 import { writeFileSync } from 'node:fs';
@@ -59,7 +60,7 @@ try {
     say(
       `${megabytes.toFixed(1)} MB, ${nodeCount} states, ${edgeCount} edges (${rawEdgeCount} lines), ` +
         `${values.size} values: ${seconds.toFixed(3)} s, CPU ${cpuSeconds.toFixed(3)} s, ` +
-        `${(megabytes / cpuSeconds).toFixed(0)} MB a CPU s, rss ${rss.toFixed(0)} MB`,
+        `${(megabytes / cpuSeconds).toFixed(0)} MB per CPU s, rss ${rss.toFixed(0)} MB`,
     );
   }
 } finally {

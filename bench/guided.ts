@@ -1,10 +1,11 @@
 /**
- * Guided against uniform walks on the mutants of our pure code: steps and CPU time until a kill.
- * Both get the same CPU budget, the same checks and the same seeds, and run in turns.
+ * Compares guided with uniform walks on the mutants of triad's pure code, by the steps and CPU time
+ * needed to kill each mutant. The strategies take turns, with the same CPU budget, checks and
+ * seeds.
  *
- * npm run bench -- guided [--only TEXT] [--on MODEL] [--seeds 5] [--seconds 1] [--verbose]
+ * Usage: npm run bench -- guided [--only TEXT] [--on MODEL] [--seeds 5] [--seconds 1] [--verbose]
  *
- * Each mutant runs on the model that kills it in `verify`, or with --on, on that model.
+ * Each mutant runs on the model that kills it in `verify`, or on the model named by --on.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

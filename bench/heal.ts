@@ -1,7 +1,8 @@
 /**
- * How long a group of a region of real processes is without a third copy: a node is killed and its
- * disk wiped under a group that holds so many MB; how long until a log replica stands in its place,
- * detection included, and how long from the node's return until it has a storage replica again.
+ * Measures how long a group lacks its third copy after a node failure, in a region of real
+ * processes. The benchmark fills the group, kills a node and wipes its disk. It reports the time
+ * until a log replica replaces the node, including failure detection, and the time from the node's
+ * restart until it has a storage replica again.
  *
  * Usage: npm run bench -- heal [--mb N] [--value BYTES] [--lease MS]
  */
@@ -55,7 +56,7 @@ async function until(dev: DevRegion, holds: (group: Group) => boolean): Promise<
     if (group !== undefined && holds(group)) return performance.now() - beganMs;
     await new Promise((done) => setTimeout(done, pollMs));
   }
-  throw new Error(`not within ${withinMs} ms`);
+  throw new Error(`timed out after ${withinMs} ms`);
 }
 
 const has = ({ members }: Group, node: string, role: string): boolean =>

@@ -1,15 +1,18 @@
 /**
- * Ours and Porcupine on the same history files, in alternation: CPU time of the check alone
- * (median of warm repetitions), peak memory, the ratio. Porcupine's own recorded histories, the
- * sets with a figure to reach, and a grid of generated sets: a part of it, which takes a few
- * minutes, or all of it with --full, which takes an hour and more.
+ * Compares Bisim's linearizability checker with Porcupine. They take turns on the same history
+ * files, and the benchmark reports the CPU time of the check alone (the median of warm runs), the
+ * peak memory and the ratio. The inputs are Porcupine's recorded histories, the large sets that
+ * have performance targets, and a grid of generated sets. By default it runs part of the grid,
+ * which takes a few minutes. --full runs all of it, which takes over an hour.
+ *
  * Usage: npm run bench -- history [--full] [--sets etcd,kv,big,some,grid] [--seed N]
  *        [--timeout seconds] [--budget ms] [--only TEXT] [--table FILE] [--summary FILE]
  *        [--ablation]
- * Each check gets the time limit; where it ends undecided its time is a lower bound. --table adds
- * one JSON line a file and goes on where an earlier run ended; --summary only prints such a
- * table. --ablation turns each idea of the engine off in turn, without Porcupine.
- * Exit code 1 where two verdicts differ.
+ *
+ * The timeout applies to each check, so the time of an undecided check is a lower bound. --table
+ * appends one JSON line per history and resumes an earlier run. --summary only prints such a table.
+ * --ablation disables each optimization in turn, and does not run Porcupine. Exits with 1 if two
+ * verdicts differ.
  */
 import {
   appendFileSync,
@@ -55,7 +58,7 @@ let differences = 0;
 
 if (values.summary === undefined) {
   const built = buildPorcupine(folder);
-  if ('missing' in built) console.log(`Porcupine is left out: ${built.missing}`);
+  if ('missing' in built) console.log(`Porcupine is skipped: ${built.missing}`);
   const porcupine = 'missing' in built ? undefined : built;
   console.log(`${cpus()[0]?.model}, node ${process.version}, seed ${seed}`);
   if (values.ablation) ablate(porcupine);
@@ -82,7 +85,7 @@ function compareAll(porcupine: Porcupined): void {
     else generated(set, porcupine);
   }
   report(pairs);
-  console.log(`${differences} differences of verdict`);
+  console.log(`${differences} verdicts differ`);
   if (differences > 0) process.exitCode = 1;
 }
 
@@ -99,7 +102,9 @@ function recorded(set: 'etcd' | 'kv', porcupine: Porcupined): void {
   compare(set, files, set === 'etcd' ? 'null' : '""', porcupine);
 }
 
-/** Batches of files that one process checks: of the grid, all that differ in faults alone. */
+/**
+ * Each batch of files is checked by one process. A batch of the grid differs only in its faults.
+ */
 function generated(name: string, porcupine: Porcupined): void {
   const batches = { big: bigSets, some: someSets, grid: gridSets }[name];
   if (batches === undefined) throw new RangeError(`no set ${name}: etcd, kv, big, some, grid`);
@@ -140,7 +145,7 @@ function compare(title: string, files: string[], init: string, porcupine: Porcup
   console.log(`${title.padEnd(30)} ours ${spent(ours)} ms, Porcupine ${spent(theirs)} ms`);
 }
 
-/** Where both decide they must agree, and with what Porcupine's tests expect. */
+/** A definite verdict must match Porcupine's, and the one that Porcupine's tests expect. */
 function judge({ name, ours, theirs }: Pair): void {
   const told = [expected.get(name), theirs?.verdict].filter((v) => v !== undefined);
   for (const verdict of told) {

@@ -1,8 +1,9 @@
 /**
- * A region that has nothing to do, and how long it takes to begin: from the first process to the
- * first write that is answered, on a fresh folder and on the same one again; then the CPU and the
- * memory of all its processes over a span of time. With --crash all processes are killed before the
- * second start, so that the lease of the last leader has to be waited out.
+ * Measures the startup time and idle cost of a region. Startup runs from launching the first
+ * process to the first acknowledged write, once with an empty directory and once more with the same
+ * directory. The benchmark then reports the CPU and memory use of all processes while idle. With
+ * --crash, all processes are killed before the second start, so the region must wait for the old
+ * leaders' leases to expire.
  *
  * Usage: npm run bench -- idle [--groups N] [--seconds N] [--crash]
  */
@@ -85,7 +86,7 @@ async function end(region: DevRegion): Promise<void> {
 }
 
 async function idle(region: DevRegion): Promise<void> {
-  // What starting left to do is done by then.
+  // Lets the background work of startup finish.
   await new Promise((done) => setTimeout(done, 3_000));
   const pids = pidsOf(region);
   const before = pids.map(([, pid]) => cpuOf(pid));
@@ -103,7 +104,7 @@ async function idle(region: DevRegion): Promise<void> {
   });
   console.log(
     `idle for ${(tookMs / 1_000).toFixed(0)} s, ${groups} groups: ${share.toFixed(1)} % of a core, ` +
-      `${rss.toFixed(0)} MB resident (${pss.toFixed(0)} MB with what is shared counted once): ` +
+      `${rss.toFixed(0)} MB resident (${pss.toFixed(0)} MB with shared memory counted once): ` +
       each.join(', '),
   );
 }

@@ -1,6 +1,8 @@
 /**
- * How fast a view of 18 variables becomes numbers: all parts made anew; one part new and the rest as the
- * table handed them out; and the same with results of memo. Usage: npx jiti bench/intern.ts [views]
+ * Measures how fast a view of 18 variables is interned when its values are all new objects, all
+ * returned by the table, a mix of both, or results of `memo`.
+ *
+ * Usage: npx jiti bench/intern.ts [views]
  */
 import { ValueTable } from '../conformance/value/table.ts';
 import { memo, type TlaValue } from '../conformance/value/value.ts';
@@ -40,7 +42,7 @@ function measure(name: string, next: (i: number) => Record<string, TlaValue>): v
   const seconds = (used.user + used.system) / 1e6;
   const perView = (seconds / views) * 1e6;
   console.log(
-    `${name}: ${perView.toFixed(2)} µs a view, ${Math.round(views / seconds)} views a CPU second`,
+    `${name}: ${perView.toFixed(2)} µs per view, ${Math.round(views / seconds)} views per CPU second`,
   );
 }
 

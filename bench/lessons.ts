@@ -1,5 +1,5 @@
 /**
- * The figures of docs/internals/lessons.md, each from a simulation with the code that a region runs.
+ * Generates the figures of docs/internals/lessons.md from simulations that run production code.
  *
  * Usage: npm run bench -- lessons [--only NAME,NAME] [--to FOLDER]
  */
@@ -18,7 +18,7 @@ mkdirSync(folder, { recursive: true });
 for (const name of names) {
   const draw = figures[name];
   if (draw === undefined)
-    throw new Error(`--only ${name}: there are ${Object.keys(figures).join(', ')}`);
+    throw new Error(`--only ${name}: expected one of ${Object.keys(figures).join(', ')}`);
   const beganAt = performance.now();
   const { chart, facts } = await draw();
   writeFileSync(join(folder, `${name}.svg`), svgOf(chart));

@@ -1,7 +1,4 @@
-/**
- * `npm run bench -- NAME [flags]` runs the bench of that name: bench/NAME.ts. Without a name it
- * lists what there is.
- */
+/** `npm run bench -- NAME [flags]` runs bench/NAME.ts. Without a name, it lists the benchmarks. */
 import { existsSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';

@@ -1,6 +1,6 @@
 /**
- * State graphs without TLC: a model written in JavaScript, explored breadth first. For tests and
- * benchmarks of what reads graphs.
+ * Builds a state graph without TLC, by exploring a JavaScript model breadth first. It is for tests
+ * and benchmarks of code that reads graphs.
  */
 import type { EdgeLabel, StateGraph } from '../conformance/graph/graph.ts';
 import { ValueTable } from '../conformance/value/table.ts';
@@ -11,7 +11,7 @@ export type Model = Readonly<Record<string, TlaValue>>;
 export interface JavaScriptModel {
   readonly initial: readonly Model[];
   readonly labels: readonly EdgeLabel[];
-  /** All successors under that label; none = not enabled. */
+  /** All successors under the label. An empty array means that the action is disabled. */
   next(state: Model, label: EdgeLabel): readonly Model[];
   /** States for which this is false are leaves, as under an ACTION_CONSTRAINT. */
   within?(state: Model): boolean;

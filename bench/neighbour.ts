@@ -1,8 +1,9 @@
 /**
- * What a table notices of another one's burst, on real processes: the 99th of a hundred of its puts, while the
- * other writes as much, five times that out of its savings, and five times that while it is throttled. Turns are
- * short and many, so that all meet the same moods of the machine, and the puts of all turns count together: one
- * turn has too few for its 99th.
+ * Measures how one table's burst affects the p99 put latency of another, using real processes. The
+ * neighbouring table writes at the same rate, at five times that rate from its burst capacity, or
+ * at five times that rate while throttled. The three phases alternate in many short rounds, so that
+ * noise on the machine affects them equally. Latencies are pooled over all rounds, because one
+ * round has too few for a p99.
  *
  * Usage: npm run build && npm run bench -- neighbour [--seconds N] [--rounds N] [--rate UNITS]
  */
@@ -37,11 +38,11 @@ const target = await startTriad({
   hasMetadata: true,
   throttle: true,
 });
-/** The steady table has a client of its own, whose connections are warmed too. */
-const [own, others] = [new Connections(target.at, 16), new Connections(target.at, 64)];
+/** The steady table has its own connections, which the warm-up also uses. */
+const [steadyConnections, others] = [new Connections(target.at, 16), new Connections(target.at, 64)];
 
 async function ask(operation: string, request: { readonly TableName: string }): Promise<void> {
-  const connections = ['steady', 'warming'].includes(request.TableName) ? own : others;
+  const connections = ['steady', 'warming'].includes(request.TableName) ? steadyConnections : others;
   const { status, body } = await connections.ask(signed(target.at, operation, request));
   if (status !== 200) throw new Error(`${operation}: ${body.toString()}`);
 }
@@ -55,7 +56,7 @@ function put(TableName: string, text = ''): Promise<void> {
 const load = (name: string, perSecond: number): Promise<Loaded> =>
   openLoad({ connections: 1, seconds, perSecond, random, run: () => put(name) });
 
-/** What each table is provisioned with: `saving` never runs out, and `spent` has little for its turn. */
+/** Each table's write capacity. `saving` never runs out of burst capacity, while `spent` does. */
 const units = { steady: rate, saving: 2 * rate, spent: Math.ceil(rate / 3), warming: 1_000 };
 const turns = {
   calm: ['saving', rate],
@@ -97,12 +98,12 @@ function report(rounds: readonly Round[], kind: Kind): void {
   const other = `the other table: ${sum('done')} done, ${sum('failed')} throttled`;
   console.log(`${kind}: ${all.length} puts, p50 ${p50}, p90 ${p90}, p99 ${p99} ms; ${other}`);
   if (kind === 'calm') return;
-  // Whole rounds are drawn again, since slow puts come together.
+  // The bootstrap resamples whole rounds, because slow puts come in clusters.
   const drawn = (): Round[] => rounds.map(() => rounds[Math.floor(random() * rounds.length)]!);
   const ratios = Float64Array.from({ length: 500 }, () => ratioOf(drawn(), kind)).sort();
   const [low, high] = [0.05, 0.95].map((share) => quantile(ratios, share).toFixed(2));
   const ratio = ratioOf(rounds, kind).toFixed(2);
-  console.log(`  ratio of the p99: ${ratio}; 9 of 10 resamplings ${low} to ${high}`);
+  console.log(`  ratio of the p99: ${ratio}; 90% confidence interval ${low} to ${high}`);
 }
 
 try {
@@ -111,7 +112,7 @@ try {
     const request = { ...table, TableName, BillingMode: 'PROVISIONED', ProvisionedThroughput };
     await ask('CreateTable', request);
   }
-  // At 50 puts a second V8 would go on compiling for minutes.
+  // Warms up at full speed. At 50 puts per second, V8 would keep compiling for minutes.
   await Promise.all([
     closedLoad(4, warmSeconds, () => put('warming')),
     closedLoad(1, warmSeconds, () => put('spent', 'x'.repeat(20_000))),
@@ -120,7 +121,7 @@ try {
   while (rounds.length < Number(values.rounds)) rounds.push(await round());
   for (const kind of Object.keys(turns) as Kind[]) report(rounds, kind);
 } finally {
-  own.close();
+  steadyConnections.close();
   others.close();
   await target.close();
   rmSync(folder, { recursive: true });

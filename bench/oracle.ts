@@ -1,9 +1,9 @@
 /**
- * Steps a second that the oracle judges, one thread, CPU time: those of a model, as the engine's values and as plain
- * objects; and those of a group whose logs have some 50 entries. Each set is judged again and again, since a long run is
- * what counts.
+ * Measures how many steps the oracle checks per CPU second on one thread. It uses the steps of a
+ * small model and of a group whose logs have about 50 entries, both as engine values and as plain
+ * objects. Each set is checked repeatedly, to measure the steady state.
  *
- * npm run bench -- oracle [seconds]
+ * Usage: npm run bench -- oracle [seconds]
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -18,7 +18,9 @@ import type { Fcn, Value } from '../conformance/engine/value/value.ts';
 import { columns } from '../conformance/report/columns.ts';
 import type { TlaValue } from '../conformance/value/value.ts';
 
-/** As users run it: what compiles it on the way for a bench makes slower code. */
+/**
+ * Loads the compiled toolkit, as users do. jiti's on-the-fly transpilation produces slower code.
+ */
 const built = new URL('../dist/conformance/', import.meta.url).href;
 const load = async <T>(path: string): Promise<T> => (await import(`${built}${path}.js`)) as T;
 const { loadProgram } = await load<{ loadProgram: typeof LoadProgram }>('engine/loadProgram');
@@ -33,13 +35,13 @@ const seconds = Number(process.argv[2] ?? 3);
 const room = fileURLToPath(new URL('../specs/replication/', import.meta.url));
 const library = fileURLToPath(new URL('../specs/library/', import.meta.url));
 const stepsMax = 20_000;
-/** A walk may end up where little happens. */
+/** Walks are short, because a walk may get stuck in an uninteresting part of the state space. */
 const statesMax = 100;
 
 let seed = 1;
 const random = (): number => (seed = (seed * 48_271) % 0x7fffffff) / 0x7fffffff;
 
-/** Steps of a walk: of each state on it all steps, and on by the one that `prefers` likes most. */
+/** Returns all steps from each state of a walk that favours successors with a high score. */
 function walked(
   program: Program,
   from: State,
@@ -64,10 +66,10 @@ function initialOf(program: Program): State {
   return first;
 }
 
-/** By then V8 has compiled what it runs, which a long run does once. */
+/** Enough time for V8 to compile the hot code, which a long run pays for only once. */
 const warmSeconds = 2;
 
-/** CPU time, since others may use the machine. */
+/** Uses CPU time, because the machine may be busy with other work. */
 function rateOf(steps: number, judgeAll: () => void): number {
   for (const begun = process.cpuUsage(); process.cpuUsage(begun).user < warmSeconds * 1e6;)
     judgeAll();
@@ -96,7 +98,7 @@ async function measure(
   const oracle = new Oracle(program);
   const all = (): void => {
     for (const [before, after] of steps)
-      if (oracle.allows(before, after) === undefined) throw new Error('a step is refused');
+      if (oracle.allows(before, after) === undefined) throw new Error('the oracle rejected a step');
   };
   row(what, rateOf(steps.length, all));
   const view = (state: Readonly<Record<string, TlaValue>>): typeof state => state;
@@ -146,5 +148,5 @@ try {
   rmSync(folder, { recursive: true, force: true });
 }
 process.stdout.write(
-  `${columns([['steps', 'a CPU second'], ...rows], { right: [1] }).join('\n')}\n`,
+  `${columns([['steps', 'per CPU second'], ...rows], { right: [1] }).join('\n')}\n`,
 );

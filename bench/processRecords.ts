@@ -1,10 +1,14 @@
 /**
- * For bindings whose code keeps one record a process where the model has one function a variable:
- * decodes and views all of them, sharing whatever can be shared, so that a step costs what it changed.
+ * A helper for bindings whose code has one record per process, while the model has one function
+ * over processes per variable. It converts in both directions and reuses objects, so that the cost
+ * of a step is proportional to what the step changed. A slice is the value of every variable at one
+ * process.
  *
- * Must hold: processes are strings, and `view` depends on the record alone. Equal slices of the model give one and the same
- * record, whose view is computed once; a function whose parts did not change is the same object, which
- * replay then need not read again.
+ * Processes must be strings, and `view` must depend only on the record.
+ *
+ * Invariants:
+ * - Equal slices decode to the same record object, whose view is computed once.
+ * - A function whose values did not change is the same object, so replay need not read it again.
  */
 import type { TlaValue } from '../conformance/value/value.ts';
 import type { ModelState } from '../conformance/binding/binding.ts';
@@ -12,27 +16,27 @@ import type { ModelState } from '../conformance/binding/binding.ts';
 type Slice = readonly (TlaValue | undefined)[];
 
 export interface ProcessRecords<R> {
-  /** The record of each process. */
+  /** Returns the record of each process. */
   decode(model: ModelState, processes: readonly string[]): Record<string, R>;
   /**
-   * The variables again, as functions over the processes. In a view with others, spread it last:
-   * V8 takes microseconds to add properties to a spread object.
+   * Returns the variables, as functions over the processes. When combining this with other
+   * variables, spread it last: V8 takes microseconds to add properties to a spread object.
    */
   view(records: Readonly<Record<string, R>>): Record<string, TlaValue>;
 }
 
-/** Records kept for reuse; beyond that they are forgotten and made again. */
+/** The size of the record cache, which is cleared when it exceeds this limit. */
 const recordsMax = 200_000;
 
-/** Trees of Maps over a slice's values, which the table makes one object each. */
+/** A trie keyed by a slice's values. They are interned, so equal values are the same object. */
 type Node<R> = Map<TlaValue | undefined, Node<R> | R>;
 
 export function processRecords<R extends object>(o: {
   /** Variables of the spec that are functions over the processes. */
   readonly variables: readonly string[];
-  /** What one process has of each variable, as the code's record. */
+  /** Converts one process's slice to the code's record. */
   decode(slice: ModelState, process: string): R;
-  /** The same back: what the record has of each variable. */
+  /** The inverse of `decode`. */
   view(record: R): ModelState;
 }): ProcessRecords<R> {
   const records = new RecordsOfSlices<R>(o.variables, o.decode);
@@ -89,15 +93,17 @@ class RecordsOfSlices<R extends object> {
 }
 
 class Assembly<R extends object> {
-  /** Slices of kept records; null until one is asked for. */
+  /** The slices of cached records. An entry is null until its slice is first needed. */
   private readonly slices = new WeakMap<R, Slice | null>();
-  /** The last assembly of kept records, which is the source state's, and the last of all. */
+  /**
+   * The last view made only of cached records, which is the source state's, and the latest view.
+   */
   private base: Assembled<R> | undefined;
   private last: Assembled<R> | undefined;
-  /** What was decoded last: its functions serve again where the view has the same parts. */
+  /** The last decoded state. A view reuses its functions if their values are unchanged. */
   private model: ModelState | undefined;
   private names: readonly string[] = [];
-  /** All variables, in an object that is quick to copy. */
+  /** An object with every variable as a property, which V8 can copy quickly. */
   private readonly blank: Record<string, TlaValue>;
 
   constructor(
@@ -108,7 +114,7 @@ class Assembly<R extends object> {
     this.blank = JSON.parse(`{${fields.join()}}`) as Record<string, TlaValue>;
   }
 
-  /** Says that the record comes again and again: its slice is worth keeping. */
+  /** Marks a record as cached, so that its slice is cached too. */
   keep(record: R): void {
     if (!this.slices.has(record)) this.slices.set(record, null);
   }
@@ -165,7 +171,7 @@ class Assembly<R extends object> {
     return slice;
   }
 
-  /** The processes; the same array while they are the same. */
+  /** Returns the process names, as the same array for as long as they do not change. */
   private namesOf(records: Readonly<Record<string, R>>): readonly string[] {
     let count = 0;
     let same = true;
@@ -189,7 +195,7 @@ function sameParts<R>(
   return true;
 }
 
-/** Whether `value`, a function of the model, has just these processes and parts. */
+/** Whether the function `value` maps exactly these processes to their values of variable `v`. */
 function isFunctionOf(
   value: TlaValue | undefined,
   v: number,
@@ -217,7 +223,7 @@ interface Assembled<R> {
 function partOf(value: TlaValue | undefined, process: string): TlaValue | undefined {
   if (typeof value !== 'object' || Array.isArray(value) || value instanceof Map) {
     throw new TypeError(
-      `a variable of processRecords is no function over strings such as ${process}`,
+      `a variable of processRecords is not a function over strings such as ${process}`,
     );
   }
   return (value as Readonly<Record<string, TlaValue>>)[process];

@@ -1,7 +1,7 @@
 /**
- * Remembers a function's last two results: nearly always the source state's and the last step's.
- * For the parts of a view that are new after every step, where `memo` would keep, and freeze, what
- * is never seen again. `f` must depend on its argument alone.
+ * Caches a function's last two results, which are nearly always those for the source state and the
+ * latest step. Use it for parts of a view that change with every step, where `memo` would retain
+ * and freeze values that never recur. `f` must depend only on its argument.
  */
 export function recent<A extends object, R>(f: (argument: A) => R): (argument: A) => R {
   let older: { readonly argument: A; readonly result: R } | undefined;

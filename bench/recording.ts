@@ -1,12 +1,15 @@
 /**
- * What the trace point costs where nothing is recorded, and what recording costs. Builds take turns:
- * without a trace point (its line is taken out of a copy of the build), the same once more, which
- * shows how far equal things differ here, with it and not recording, and recording to files. First
- * the loop of the drive alone, in nanoseconds an action; then CPU time of a put through three
- * replicas of one group in this process. A put takes so many actions as were recorded.
+ * Measures the cost of the trace point, with recording off and on. Four builds take turns: one with
+ * the trace point's line removed, an identical one that shows the noise, one with the trace point
+ * but no recording, and one that records to files.
+ *
+ * The benchmark first times the state machine runner alone, in nanoseconds per action. It then
+ * measures the CPU time of a put through three replicas in this process. The number of actions per
+ * put comes from the recording.
  *
  * Usage: npm run bench -- recording [--slices N] [--puts N] [--value BYTES]
- * Exit code 1 where the trace point costs more than 2 % of a put though nothing is recorded.
+ *
+ * Exits with 1 if the trace point costs more than 2% of a put while recording is off.
  */
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -37,13 +40,13 @@ const loopActs = 20_000;
 const loops = 10;
 const dist = resolve(import.meta.dirname, '../dist');
 
-/** A copy of the build; where its drive has a trace point, or has it no more. */
+/** Copies the build into `folder`, with or without its trace point. */
 function copied(folder: string, withPoint: boolean): string {
   cpSync(join(dist, 'src'), folder, { recursive: true });
   const path = join(folder, 'world/drive.js');
   const text = readFileSync(path, 'utf8');
   const point = /^ *this\.#trace\?\.\(.*\n/gm;
-  if (text.match(point)?.length !== 1) throw new Error(`${path} has not one trace point`);
+  if (text.match(point)?.length !== 1) throw new Error(`${path} must have exactly one trace point`);
   if (!withPoint) writeFileSync(path, text.replace(point, ''));
   return folder;
 }
@@ -59,13 +62,13 @@ function put(leader: Replica, number: number): Promise<void> {
   });
 }
 
-/** A tenth took less: a slice that little disturbed. */
+/** The 10th percentile, which represents a measurement with little interference. */
 function low(all: readonly number[]): number {
   const sorted = [...all].sort((a, b) => a - b);
   return sorted[Math.floor(0.1 * (sorted.length - 1))] ?? NaN;
 }
 
-/** One build, slice after slice. */
+/** One build and its measurements. */
 class Subject {
   readonly name: string;
   readonly #build: Build;
@@ -85,7 +88,7 @@ class Subject {
     this.#leader = await this.#group.lead();
   }
 
-  /** Actions that change a number, each with one effect. */
+  /** Times trivial actions, each of which increments a number and has one output. */
   loop(counts: boolean): void {
     let seen = 0;
     const { Drive } = this.#build.drive;
@@ -130,7 +133,7 @@ class Subject {
   }
 }
 
-/** Who begins changes, so that none is always after the same one. */
+/** Rotates the order, so that no build always runs first. */
 const inTurn = <T>(all: readonly T[], turn: number): readonly T[] =>
   all.map((_, i) => all[(i + turn) % all.length]!);
 
@@ -162,7 +165,7 @@ try {
   for (const subject of quiet) await subject.open();
   await on.open(records);
   for (let turn = 0; turn < warmUps + slices; turn += 1) {
-    // What is recorded takes room.
+    // Records only some slices, to limit disk use.
     const subjects = turn % recordedEvery === 0 ? [...quiet, on] : quiet;
     for (const subject of inTurn(subjects, turn)) await subject.slice(turn >= warmUps);
   }
@@ -172,9 +175,9 @@ try {
   const load1 = loadavg()[0]!.toFixed(1);
   console.log(`${slices} slices of ${puts} puts of ${valueBytes} bytes; load ${load1}`);
   for (const { name, actNs, putUs } of [...quiet, on]) {
-    const loop = Number.isNaN(actNs) ? '' : `${actNs.toFixed(2)} ns an action alone; `;
+    const loop = Number.isNaN(actNs) ? '' : `${actNs.toFixed(2)} ns per action alone; `;
     const more = (100 * (putUs / bare.putUs - 1)).toFixed(1);
-    console.log(`${name}: ${loop}${putUs.toFixed(1)} CPU µs a put, ${more} % more`);
+    console.log(`${name}: ${loop}${putUs.toFixed(1)} CPU µs per put, ${more} % more`);
   }
   console.log(
     `a put is ${actions.toFixed(1)} actions: the trace point takes ${(100 * share).toFixed(3)} % of it`,

@@ -1,9 +1,10 @@
 /**
- * What a machine and Node leave for bench/store.ts: the same loads on three processes that do nothing
- * but pass values on and append them to their logs. No store is faster there.
+ * Measures the upper bound that the machine and Node set for bench/store.ts. It runs the same loads
+ * on three processes that only forward values and append them to their logs.
  *
  * Usage: npm run bench -- relay [--seconds N] [--rate N]
- * --rate asks for so many a second, and not for half of the maximum.
+ *
+ * --rate sets the requests per second of the latency run. The default is half the maximum.
  */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
@@ -26,7 +27,7 @@ const connections = 64;
 const warmSeconds = 3;
 const random = randomOf(1);
 
-/** They end with this process. */
+/** The nodes exit when this process does. */
 async function startNodes(folder: string): Promise<readonly Ports[]> {
   const path = join(import.meta.dirname, 'relay/node.ts');
   const nodes = ['n1', 'n2', 'n3'].map((name) =>
@@ -69,7 +70,7 @@ async function measure(nodes: readonly Ports[], op: 'put' | 'get'): Promise<void
   show(op, most);
   const perSecond = Number(values.rate ?? most.done / most.seconds / 2);
   const asked = await openLoad({ connections, seconds, perSecond, random, run });
-  show(`${op} asked at ${Math.round(perSecond)}/s`, asked);
+  show(`${op} at ${Math.round(perSecond)}/s`, asked);
 }
 
 const folder = mkdtempSync(join(tmpdir(), 'triad-relay-'));

@@ -1,9 +1,10 @@
 /**
- * Replay's edges a second, comparison included, and the memory it takes; no TLC needed.
- * A first process explores `replayPaxos.ts` and writes its graph; a second reads and replays it, so
- * that its peak is replay's own, the graph included.
+ * Measures the edges per second of replay, including state comparison, and its memory use. It does
+ * not need TLC. One process explores `replayPaxos.ts` and writes the graph. A second reads and
+ * replays it, so that its peak memory covers only replay and the graph.
  *
- * Usage: npx jiti bench/replay.ts [states] [times]      Needed: >= 100,000 edges/s, <= 400 MB.
+ * Usage: npx jiti bench/replay.ts [states] [times]
+ * Target: at least 100,000 edges per second, in at most 400 MB.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -78,7 +79,7 @@ function measure(path: string, times: number): void {
     const id = graph.states[node * graph.variables.length + messages]!;
     sent += (graph.values.value(id) as ReadonlySet<TlaValue>).size;
   }
-  const shape = `${graph.variables.length} variables, ${(sent / graph.nodeCount).toFixed(1)} messages a state`;
+  const shape = `${graph.variables.length} variables, ${(sent / graph.nodeCount).toFixed(1)} messages per state`;
   console.log(
     `${sizes}, ${shape}; ${(process.memoryUsage().rss / 1e6).toFixed(0)} MB before replay`,
   );

@@ -1,8 +1,8 @@
 /**
- * A replicated log in the shape real bindings have: 18 variables, 12 of them functions over three
- * replicas, a grow-only set of message records; the code keeps one record a replica. Only for
- * benchmarks: its graph is made from its own code. Messages and log entries have the spec's fields, so
- * they are viewed as they are.
+ * A replicated log with the shape of a real binding, for benchmarks only. It has 18 variables,
+ * including 12 functions over three replicas and a grow-only set of messages, while the code has
+ * one record per replica. Its graph is generated from this same code. Messages and log entries have
+ * the spec's fields, so the view needs no conversion for them.
  */
 import { defineBinding } from '../conformance/binding/binding.ts';
 import { processRecords } from './processRecords.ts';
@@ -64,7 +64,7 @@ const empty: Replica = {
   synced: 0,
 };
 
-/** Made once for each value of the model. */
+/** Caches the result for each value of the model, by identity. */
 function kept<A extends object, R>(make: (value: A) => R): (value: A) => R {
   const known = new WeakMap<A, R>();
   return (value) => {

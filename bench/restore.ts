@@ -1,9 +1,10 @@
 /**
- * How long a region takes to be restored to a second, from its archive alone: so many MB of writes of
- * 1 KB, each of a key of its own, in 8 groups and over an hour; of the time after the last second that
- * is wanted there is a tenth more, and a snapshot of the middle of it. Ends with 1 where a copy is not what was kept of that second.
+ * Measures a point-in-time restore of a region from its archive alone. The archive holds the given
+ * number of megabytes of 1 KB writes, each to a different key, spread over 8 groups and one hour.
+ * It also has a snapshot from the middle of that hour, and 10% more writes after the restore point.
+ * Exits with 1 if a restored copy differs from the data at the restore point.
  *
- *   npm run bench -- restore [MB]
+ * Usage: npm run bench -- restore [MB]
  */
 import { createCipheriv } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -43,12 +44,12 @@ const region = {
   archive: { kind: 'directory', path: 'archive' },
 };
 
-/** Values that do not compress: what a disk and a digest have to do. */
+/** The values are pseudorandom so that compression does not reduce the work being measured. */
 const noise = createCipheriv('aes-128-ctr', Buffer.alloc(16), Buffer.alloc(16));
 const zeros = Buffer.alloc(768);
 const kilobyte = (): string => noise.update(zeros).toString('base64');
 
-/** Archives all groups, and keeps what they were at the second that is asked for. */
+/** Archives all groups, and stores their contents at the restore point in a reference node. */
 async function fill(kept: FilledNode): Promise<void> {
   const archive = new Archive(directoryStore(join(folder, 'region/archive')));
   for (const group of groups) {
@@ -73,7 +74,7 @@ async function fill(kept: FilledNode): Promise<void> {
   }
 }
 
-/** As the scrubs of a region make them: here at half of what is restored. */
+/** Saves a snapshot as a scrub would, halfway to the restore point. */
 async function snapshot(archive: Archive, group: number): Promise<void> {
   const place = join(folder, 'scrubbed');
   const engine = await diskEngine(await realDisk(place), join(place, 'items'));
@@ -112,7 +113,7 @@ async function main(): Promise<void> {
   await kept.close();
   console.log(
     `${megabytes} MB, three copies: ${seconds.toFixed(1)} s, ${((user + system) / 1e6).toFixed(1)} CPU s; ` +
-      `${3 * groups.length - wrong} of ${3 * groups.length} copies equal what was kept`,
+      `${3 * groups.length - wrong} of ${3 * groups.length} copies match the reference`,
   );
   if (wrong > 0) process.exitCode = 1;
 }

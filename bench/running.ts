@@ -1,10 +1,13 @@
 /**
- * Traces of 30 steps a second on subjects that run, comparison of every state included; no TLC needed.
- * The subject is a small server behind promises: each call waits for a microtask, or (`immediate`)
- * for a turn of the event loop, as a call through a socket would at the least. Random paths through
- * the graph of the voting protocol, 16 subjects side by side; what the model forbids is asked for too.
+ * Measures how many 30-step traces per second are replayed on a running binding, including the
+ * comparison of every state. It does not need TLC. The system under test is a small asynchronous
+ * server. Each call waits for a microtask or, in the `immediate` case, for a turn of the event
+ * loop, which is the least that a call through a socket would take. The traces are random paths
+ * through the graph of a voting protocol, run on 16 instances concurrently. Disabled actions are
+ * also attempted.
  *
- * Usage: npx jiti bench/running.ts [traces] [times]      Needed: >= 1,000 traces a second.
+ * Usage: npx jiti bench/running.ts [traces] [times]
+ * Target: at least 1,000 traces per second.
  */
 import { setImmediate as turn } from 'node:timers/promises';
 import type { Path } from '../conformance/graph/tour.ts';
@@ -20,7 +23,7 @@ const ballots = [1, 2, 3, 4];
 
 type Numbers = Readonly<Record<string, number>>;
 
-/** Ballots are proposed, promised and forgotten for ever: no path ends. */
+/** Acceptors can always promise or forget a ballot, so no path reaches a dead end. */
 function nextOf(state: Model, action: string, arg: TlaValue): Model[] {
   const proposed = state['proposed'] as ReadonlySet<number>;
   const promised = state['promised'] as Numbers;
@@ -125,7 +128,7 @@ for (const [name, wait] of [
     console.log(
       `${name}: ${result.steps} steps, ${result.coverage.replayed} edges, ` +
         `${result.seconds.toFixed(2)} s, CPU ${seconds.toFixed(2)} s, ` +
-        `${(count / seconds).toFixed(0)} traces a CPU second, ` +
+        `${(count / seconds).toFixed(0)} traces per CPU second, ` +
         `peak ${(process.resourceUsage().maxRSS / 1e3).toFixed(0)} MB`,
     );
   }

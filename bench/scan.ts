@@ -1,8 +1,9 @@
 /**
- * A large table of a region is filled and scanned, page after page: how many items a second come in each
- * tenth of it, and how much memory the processes take meanwhile.
+ * Fills a large table and scans it page by page. It reports the items per second for each tenth of
+ * the table, and the peak memory of the region's processes.
  *
  * Usage: npm run bench -- scan [--items N] [--bytes N] [--groups N]
+ *
  * --bytes is the length of each item's text.
  */
 import { execFileSync } from 'node:child_process';
@@ -40,7 +41,7 @@ const askOf =
   ({ at }: Target, connections: Connections): Ask =>
   async (operation, request) => {
     let answer = await connections.ask(signed(at, operation, request));
-    // Clients try again, too, where the machine had no time for the region.
+    // Retries server errors, as SDK clients do. They can occur when the machine is overloaded.
     while (answer.status >= 500) answer = await connections.ask(signed(at, operation, request));
     const { status, body } = answer;
     if (status !== 200) throw new Error(`${operation}: ${body.toString()}`);
@@ -98,12 +99,12 @@ async function scan(target: Target, ask: Ask): Promise<void> {
     const count = seen - shown;
     for (const [role, mb] of memoryOfAll(target)) most.set(role, Math.max(mb, most.get(role)!));
     console.log(
-      `${seen} items: ${Math.round(count / seconds)}/s, ${Math.round(count / (used() - cpu))} a CPU second`,
+      `${seen} items: ${Math.round(count / seconds)}/s, ${Math.round(count / (used() - cpu))} per CPU second`,
     );
     [shown, beganMs, cpu] = [seen, performance.now(), used()];
   } while (key !== undefined);
   const each = [...most].map(([role, mb]) => `${role} ${mb.toFixed(0)}`);
-  console.log(`most memory, MB: ${each.join(', ')}`);
+  console.log(`peak memory, MB: ${each.join(', ')}`);
   if (seen !== items) throw new Error(`${seen} items were found, and ${items} written`);
 }
 
@@ -120,7 +121,7 @@ const target = await startTriad({
 for (const signal of ['SIGINT', 'SIGTERM'] as const)
   process.once(signal, () => void target.close().then(() => process.exit(130)));
 try {
-  /** An endpoint ends connections that nothing comes over. */
+  /** Each phase opens its own connections, because an endpoint closes idle ones. */
   const over = async (connections: number, work: (ask: Ask) => Promise<void>): Promise<void> => {
     const opened = new Connections(target.at, connections);
     await work(askOf(target, opened));

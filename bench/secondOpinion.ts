@@ -1,8 +1,9 @@
 /**
- * The CPU time of `bisim check` with and without the second opinion: whole processes, in turns. "Edited"
- * is the first check of a changed spec, which also has SANY export it. Linux only.
+ * Measures the CPU time of whole `bisim check` processes, alternately with and without the second
+ * opinion. "Edited" is the first check of a changed spec, which also needs a SANY export. Linux
+ * only.
  *
- * npm run bench -- secondOpinion [runs] [model...]
+ * Usage: npm run bench -- secondOpinion [runs] [model...]
  */
 import { execFileSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';

@@ -1,8 +1,9 @@
 /**
- * What the start of TLC costs: a toy model by the JVM as it comes, by the flags of small runs, and
- * with the class archive on top. CPU seconds of the JVM, the median of several runs each.
+ * Measures TLC's startup cost on a trivial model: with the JVM's defaults, with the flags for small
+ * runs, and with those flags plus the class archive. It reports the JVM's median CPU seconds over
+ * several runs.
  *
- * npx jiti bench/startup.ts [runs]
+ * Usage: npx jiti bench/startup.ts [runs]
  */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -29,7 +30,7 @@ Next == x' = (x + 1) % 5
 `,
 );
 writeFileSync(join(folder, 'Tick.cfg'), cfg);
-// The first run of all writes the archive.
+// The first run writes the class archive.
 await runTlc({ module, cfg, timeoutMs: 60_000, memoryMb: 256, tiny: true });
 const archive = await classArchive({ jar, java, folder, write: false });
 const classPath = await classPathOf(jar, folder);
@@ -41,7 +42,7 @@ const variants: readonly (readonly [string, readonly string[]])[] = [
   ['flags and class archive', [...light, ...archive.flags]],
 ];
 
-/** User and system time of one run, as bash counts them. */
+/** The user and system time of one run, as reported by bash's `time`. */
 function cpuSeconds(flags: readonly string[], run: number): number {
   const own = join(folder, `run-${run}`);
   mkdirSync(own);
@@ -65,7 +66,7 @@ const median = (values: number[]): number => values.sort((a, b) => a - b)[values
 try {
   const figures = new Map<string, number[]>(variants.map(([name]) => [name, []]));
   for (let run = 0; run < runs; run += 1) {
-    // In turn, so that other work on the machine meets all alike.
+    // The variants take turns, so that other work on the machine affects them equally.
     for (const [at, [name, flags]] of variants.entries()) {
       figures.get(name)?.push(cpuSeconds(flags, run * variants.length + at));
     }

@@ -1,5 +1,6 @@
 /**
- * Compares three storage nodes with a three-member etcd: same disk, fsync on, in turns.
+ * Compares three storage nodes with a three-member etcd. They take turns on the same disk, with
+ * fsync on.
  *
  * Log syncs take 13% of a node's CPU, garbage collection 8%, JIT compilation 6%, socket writes 5%,
  * and checksums and string conversion about 4% each. A fifth of the load only halves p99: batches

@@ -1,8 +1,9 @@
 /**
- * Compares `triad dev --test` with dynalite, in turns: server CPU and elapsed time for the start (up
- * to the first response), and for the life of 200 tables. Needs Linux.
+ * Compares `triad dev --test` with dynalite, in alternation. It reports the server's CPU time and
+ * the elapsed time for startup (up to the first response), and for creating, using and deleting 200
+ * tables. Linux only.
  *
- * npm run prepare && npm run bench -- test-mode [rounds]
+ * Usage: npm run prepare && npm run bench -- test-mode [rounds]
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DynamoDB } from '@aws-sdk/client-dynamodb';

@@ -1,7 +1,8 @@
 /**
- * What checking transactions costs: histories of any size from a seed, each transaction of 1 to 4
- * reads and writes on a store that runs them one at a time, held to every level; CPU time of the
- * check alone. Every level holds: any other verdict is an exit with 1.
+ * Measures the CPU time of checking a transaction history against every isolation level. The
+ * history is generated from a seed. Each transaction has 1 to 4 reads and writes, and the store
+ * runs them serially, so every level must hold. Any other verdict exits with 1.
+ *
  * Usage: npm run bench -- transactions [--transactions N] [--keys N] [--clients N] [--seed N]
  */
 import { parseArgs } from 'node:util';

@@ -1,11 +1,13 @@
 /**
- * What validation costs: recordings of a lock's server and clients, as long and as many as asked,
- * validated by the built command line without a cache. CPU seconds are of all processes together,
- * SANY, TLC and Node; memory is the sum of the peaks of Node and of the larger JVM.
+ * Measures the cost of trace validation. It generates recordings of a lock and validates them with
+ * the compiled command, without a cache. CPU time is the total of SANY, TLC and Node. Memory is
+ * Node's peak plus the peak of the larger JVM.
  *
  * Usage: npm run build && npx jiti bench/validate.ts [events,events…] [traces]
- * Needed: 1,000 events <= 5 CPU s; 10,000 events <= 30 CPU s and <= 1 GB; linear. A run that is
- * rejected at its last event costs at most twice the CPU of the accepted one.
+ *
+ * Targets: at most 5 CPU seconds for 1,000 events, at most 30 CPU seconds and 1 GB for 10,000
+ * events, and linear growth. Rejecting a trace at its last event may cost at most twice the CPU
+ * time of accepting it.
  */
 import { spawn } from 'node:child_process';
 import { appendFileSync, mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
@@ -19,7 +21,7 @@ const cli = join(root, 'dist/conformance/cli.js');
 const clients = ['c1', 'c2', 'c3'];
 const clockTicks = 100;
 
-/** A run of the lock of test/toolkit/examples, recorded: random, but the same for one seed. */
+/** Records a seeded random run of the lock in test/toolkit/examples. */
 function record(file: string, events: number, seed: number): void {
   const recorder = createRecorder({ file, process: 'lock', batchBytes: 1 << 16 });
   let line: string[] = [];
@@ -49,7 +51,7 @@ function record(file: string, events: number, seed: number): void {
   if (recorder.error !== undefined) throw recorder.error;
 }
 
-/** CPU of ended children, their own children included, in seconds. */
+/** The CPU seconds of child processes that have exited, including their own children. */
 function childCpu(): number {
   const fields = readFileSync('/proc/self/stat', 'utf8').split(') ')[1]!.split(' ');
   return (Number(fields[13]) + Number(fields[14])) / clockTicks;

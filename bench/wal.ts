@@ -1,9 +1,9 @@
 /**
- * The write-ahead log on a real disk: records a second with 1, 8, 64 and 1,000 writers, each of a
- * group of its own, that wait for their fsync, beside the machine's own append + fdatasync of the
- * same bytes, in alternation; and how long it takes to read a log of 200 MB back.
+ * Measures the write-ahead log on a real disk, in records per second with 1, 8, 64 and 1,000
+ * writers. Each writer has its own group and waits for its fsync. Runs alternate with a raw append
+ * and fdatasync of the same bytes. The benchmark also times reading back a 200 MB log.
  *
- *   npx jiti bench/wal.ts [SECONDS]
+ * Usage: npx jiti bench/wal.ts [SECONDS]
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -52,7 +52,7 @@ async function ours(writers: number): Promise<Measured> {
   return measured;
 }
 
-/** One writer alone: what each record costs if none shares its fsync. */
+/** The baseline: one writer that appends to a plain file, with an fsync for every record. */
 async function machine(): Promise<Measured> {
   const disk = await realDisk(folder);
   const file = await disk.open(`raw-${performance.now()}`, 'create');
@@ -85,14 +85,14 @@ async function readBack(): Promise<string> {
 }
 
 const shown = ({ perSecond, perCpuSecond }: Measured): string =>
-  `${Math.round(perSecond)} records/s, ${Math.round(perCpuSecond)} a CPU second`;
+  `${Math.round(perSecond)} records/s, ${Math.round(perCpuSecond)} per CPU second`;
 
 try {
   for (const writers of [1, 8, 64, 1_000]) {
     const raw = await machine();
     const log = await ours(writers);
     const ratio = (log.perSecond / raw.perSecond).toFixed(2);
-    console.log(`${writers} writers: ${shown(log)}; machine alone: ${shown(raw)}; ratio ${ratio}`);
+    console.log(`${writers} writers: ${shown(log)}; raw disk: ${shown(raw)}; ratio ${ratio}`);
   }
   console.log(await readBack());
 } finally {

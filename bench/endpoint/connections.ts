@@ -1,6 +1,6 @@
 /**
- * Connections to an endpoint that cost next to nothing, so that what is measured is the endpoint. One
- * request is under way on each; whoever finds none free waits for his turn.
+ * A minimal HTTP/1.1 connection pool, cheap enough that benchmarks measure the endpoint and not the
+ * client. Each connection has one request in flight, and further requests wait in a queue.
  */
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
@@ -19,13 +19,13 @@ interface Waiting {
 
 const headEnd = Buffer.from('\r\n\r\n');
 
-/** Undefined: not all of it is there yet. */
+/** Returns undefined if the response is still incomplete. */
 function answerOf(bytes: Buffer): Answer | undefined {
   const end = bytes.indexOf(headEnd);
   if (end < 0) return undefined;
   const head = bytes.toString('latin1', 0, end);
   const length = Number(/\r\ncontent-length: *(\d+)/i.exec(head)?.[1]);
-  if (Number.isNaN(length)) throw new Error(`an answer without a length: ${head}`);
+  if (Number.isNaN(length)) throw new Error(`the response has no content-length: ${head}`);
   const from = end + headEnd.length;
   if (bytes.length < from + length) return undefined;
   const status = Number(head.slice('HTTP/1.1 '.length, 'HTTP/1.1 200'.length));
@@ -75,7 +75,7 @@ export class Connections {
   ask(request: Buffer): Promise<Answer> {
     return new Promise((done, failed) => {
       const waiting = { request, done, failed };
-      // In turn: an endpoint closes a connection that never asks for anything.
+      // Uses the connections in rotation, because an endpoint closes idle ones.
       const socket = this.#free.shift();
       if (socket === undefined) this.#waiting.push(waiting);
       else this.#send(socket, waiting);

@@ -1,6 +1,7 @@
 /**
- * The client's side of bench/endpoint.ts, a process of its own. Its requests are signed before they are
- * measured: one for each key, or of those that may not come twice more than the last load could send.
+ * The load generator of bench/endpoint.ts, which runs in its own process. It signs requests before
+ * the measurement starts: one per key or, if requests must not repeat, 1.5 times as many as the
+ * fastest run so far could send.
  */
 import { closedLoad, openLoad, randomOf } from '../store/loads.ts';
 import type { Loaded } from '../store/loads.ts';
@@ -15,7 +16,7 @@ export interface Load {
   readonly connections: number;
   readonly op: OperationName;
   readonly seconds: number;
-  /** Operations a second of an open load; without it, as many as come back. */
+  /** The arrival rate of an open-loop load. Without it, the load is closed-loop. */
   readonly perSecond?: number;
 }
 
@@ -44,7 +45,7 @@ async function fill(to: Endpoint): Promise<'filled'> {
 let mostPerSecond = 0;
 let made = 0;
 
-/** Gives the request to send next. */
+/** Signs requests in advance, and returns a function that yields the next one. */
 function signedAhead(to: Endpoint, op: OperationName, seconds: number): () => Buffer {
   const { name, request, isUnique }: Operation = operations[op];
   const make = (): Buffer => signed(to, name, request((made += 1) % keys));

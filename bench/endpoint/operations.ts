@@ -1,4 +1,4 @@
-/** What the bench asks an endpoint for: items of 1 KB, and ten of them under each partition key. */
+/** The operations of the endpoint benchmark. Items are 1 KB, with ten under each partition key. */
 import { randomUUID } from 'node:crypto';
 
 export const keys = 10_000;
@@ -21,9 +21,11 @@ export const table = {
 export interface Operation {
   readonly name: string;
   readonly request: (key: number) => object;
-  /** An answer of fewer bytes is a wrong one. */
+  /** A shorter response counts as a failure. */
   readonly leastBytes: number;
-  /** No request may come twice: they are made for one key after the other. */
+  /**
+   * Whether each request may be sent only once. Such requests are generated for consecutive keys.
+   */
   readonly isUnique?: boolean;
 }
 
@@ -38,7 +40,7 @@ const putOf = (key: number, hits = 0): object => ({
   TableName,
   Item: { ...keyOf(key), hits: { N: String(hits) }, text: { S: text } },
 });
-/** A commit does not write an item that stays as it is: each transaction brings others. */
+/** A commit skips unchanged items, so each transaction writes a new value of this counter. */
 let transactions = 0;
 
 export const operations = {
@@ -78,7 +80,7 @@ export const operations = {
     request: (key) => {
       transactions += 1;
       return {
-        // Under two partition keys, which mostly stand in two groups.
+        // Two partition keys, which usually belong to different groups.
         TransactItems: [key, key + keys].map((each) => ({ Put: putOf(each, transactions) })),
         ClientRequestToken: randomUUID(),
       };

@@ -1,4 +1,4 @@
-/** Requests to a DynamoDB endpoint as the bytes that go over a connection, signed as AWS's clients sign. */
+/** Encodes DynamoDB requests as raw HTTP bytes, signed with AWS Signature Version 4. */
 import { createHash, createHmac } from 'node:crypto';
 
 export interface Endpoint {
@@ -15,7 +15,7 @@ const digest = (text: string): string => createHash('sha256').update(text).diges
 const keyed = (key: string | Buffer, text: string): Buffer =>
   createHmac('sha256', key).update(text).digest();
 
-/** Good for five minutes. */
+/** The signature is valid for five minutes. */
 export function signed({ host, port }: Endpoint, operation: string, request: object): Buffer {
   const body = JSON.stringify(request);
   const date = new Date().toISOString().replace(/[-:]|\.\d+/g, '');

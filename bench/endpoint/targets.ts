@@ -1,4 +1,4 @@
-/** The endpoints that are compared, each with its processes: a region of ours, and dynalite. */
+/** Starts the servers that the benchmarks compare: a triad region and dynalite. */
 import { spawn, spawnSync } from 'node:child_process';
 import { connect } from 'node:net';
 import { join, resolve } from 'node:path';
@@ -11,7 +11,7 @@ import type { Endpoint } from './signed.ts';
 export interface Target {
   readonly name: string;
   readonly at: Endpoint;
-  /** Of all that it runs in, by their names. */
+  /** The ids of all the target's processes, by name. */
   readonly pids: ReadonlyMap<string, number>;
   close(): Promise<void>;
 }
@@ -43,13 +43,13 @@ export interface RegionOptions {
   readonly groups: number;
   /** A folder for a CPU profile of each process. */
   readonly profile: string | undefined;
-  /** With the service that the endpoint asks for each request. */
+  /** Whether to run the metadata service, which the endpoint queries for every request. */
   readonly hasMetadata: boolean;
-  /** Tables are held to their capacity. */
+  /** Whether to enforce the tables' provisioned capacity. */
   readonly throttle?: boolean;
 }
 
-/** Three storage nodes whose logs are on the disk, and an endpoint, each a process. */
+/** Starts three storage nodes with on-disk logs and an endpoint, each in its own process. */
 export async function startTriad(o: RegionOptions): Promise<Triad> {
   const { folder, groups, profile, hasMetadata, build = built } = o;
   const module = join(build, 'services/local/devRegion.js');
@@ -81,7 +81,9 @@ const answers = (port: number): Promise<boolean> =>
     socket.once('connect', () => socket.destroy());
   });
 
-/** It is installed beside its package.json when it is first asked for; a reason where that fails. */
+/**
+ * Installs dynalite in bench/dynalite. Returns the command that runs it, or why it is unavailable.
+ */
 export function installDynalite(): { readonly command: readonly string[] } | Missing {
   const cwd = join(repository, 'bench/dynalite');
   const installed = spawnSync('npm', ['install', '--ignore-scripts', '--no-audit', '--no-fund'], {
@@ -107,7 +109,7 @@ export async function startServer(
   const child = spawn(process.execPath, args, { stdio: 'ignore' });
   const ended = new Promise<void>((done) => child.once('exit', () => done()));
   while (!(await answers(port))) {
-    if (child.exitCode !== null) return { missing: `it ended with exit code ${child.exitCode}` };
+    if (child.exitCode !== null) return { missing: `it exited with code ${child.exitCode}` };
     await new Promise((done) => setTimeout(done, 20));
   }
   const close = (): Promise<void> => {

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 
 const ticksASecond = 100;
 
-/** User and system time of all children that have ended; Linux only. */
+/** The user and system CPU time of all child processes that have exited. Linux only. */
 export function childrenSeconds(): number {
   const stat = readFileSync('/proc/self/stat', 'utf8');
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');

@@ -1,4 +1,4 @@
-/** Walks one model on one binding until the first failure, with the toolkit as it is built. */
+/** Walks one model on one binding until the first failure, using the compiled toolkit in dist. */
 import type { AnyBinding } from '../../conformance/binding/loadBinding.ts';
 import type { Model } from '../../conformance/model/project.ts';
 import type * as Driver from '../../conformance/replay/driver.ts';

@@ -1,4 +1,4 @@
-/** What each idea of the engine is worth: the CPU time of the check with that idea turned off. */
+/** Measures the benefit of each of the checker's optimizations by turning it off. */
 import { allOn } from '../../conformance/history/search/switches.ts';
 import { ourRun } from './checkers.ts';
 import type { Limits } from './checkers.ts';
@@ -9,7 +9,7 @@ export interface AblationColumn {
   readonly files: readonly string[];
 }
 
-/** The lines of a Markdown table, each as soon as it is measured; milliseconds of CPU. */
+/** Yields the lines of a Markdown table of CPU milliseconds, each as soon as it is measured. */
 export function* ablationTable(
   columns: readonly AblationColumn[],
   limits: Limits,
@@ -27,7 +27,7 @@ export function* ablationTable(
   }
 }
 
-/** The sum over the files, or how many of them stay undecided. */
+/** The total CPU time over the files, or the number of undecided files if there are any. */
 function cell(all: readonly Measure[]): string {
   const open = all.filter(({ verdict }) => verdict === 'unknown').length;
   const spent = all.reduce((total, { cpuMs }) => total + cpuMs, 0);

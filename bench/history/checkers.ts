@@ -1,4 +1,4 @@
-/** Ours and Porcupine as processes that check the files they are given and print one line each. */
+/** Runs Bisim's checker and Porcupine as child processes, which print one JSON line per file. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -19,7 +19,7 @@ export interface Porcupine {
 
 const here = dirname(fileURLToPath(import.meta.url));
 
-/** Builds bench/porcupine into `folder`; a reason where that cannot be done. */
+/** Builds bench/porcupine into `folder`, or returns the reason why it cannot be built. */
 export function buildPorcupine(folder: string): Porcupine | { readonly missing: string } {
   const program = join(folder, 'porcupine');
   const cwd = join(here, '..', 'porcupine');
@@ -29,7 +29,7 @@ export function buildPorcupine(folder: string): Porcupine | { readonly missing: 
   return { program, module: execFileSync('go', list, { cwd, encoding: 'utf8' }).trim() };
 }
 
-/** `init` is the first value of every key, as JSON. */
+/** `init` is the initial value of every key, as JSON. */
 export function ourRun(
   files: readonly string[],
   init: string,

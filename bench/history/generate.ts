@@ -1,15 +1,20 @@
 /**
- * Histories of any size from a seed: clients in closed loops on a real store, each operation
- * taking effect at one moment between its call and its return; and two kinds of bug.
+ * Generates histories of any size from a seed. Closed-loop clients use a simulated store, where
+ * each operation takes effect at one moment between its call and its return. A stale read or a lost
+ * write can be injected.
  */
 
 export interface GeneratedSet {
   readonly clients: number;
   readonly operations: number;
   readonly keys: number;
-  /** unique: get and put of new values. cas: get, put, cas over 5. mixed: append, delete too. */
+  /**
+   * - unique: get, and put of values that never repeat.
+   * - cas: get, put and cas over five values.
+   * - mixed: like cas, plus append and delete.
+   */
   readonly kind: 'unique' | 'cas' | 'mixed';
-  /** Unknown outcomes, in percent. */
+  /** The percentage of operations whose outcome is unknown. */
   readonly info: number;
   readonly bug: 'none' | 'stale' | 'lost';
   readonly seed: number;
@@ -46,7 +51,7 @@ interface Effect {
   readonly call: Call;
 }
 
-/** The lines of the history file. */
+/** Returns the lines of the history file. */
 export function generate(set: GeneratedSet): string[] {
   const calls = callsOf(set, randomFrom(set.seed));
   const logs = new Map<string, Effect[]>();
@@ -73,7 +78,7 @@ export function generate(set: GeneratedSet): string[] {
   return calls.map((call) => line(call, results.get(call) ?? null));
 }
 
-/** An effect that was certainly over when the get was called. */
+/** Picks a write for a buggy get to return: one that was certainly overwritten before its call. */
 function seenWrongly(bug: GeneratedSet['bug'], log: Effect[], get: Call): Effect | undefined {
   const last = log.at(-1);
   if (bug === 'lost') {

@@ -1,7 +1,7 @@
 /**
- * Checks history files with the built checker and prints one JSON line each: the verdict, the CPU
- * time of the check alone (median), the peak memory of the process while it read and checked that
- * file. The counterpart of bench/porcupine, with the same arguments.
+ * Checks history files with the compiled checker, and prints one JSON line per file: the verdict,
+ * the median CPU time of the check alone, and the peak memory while reading and checking the file.
+ * It is the counterpart of bench/porcupine and takes the same arguments.
  */
 import { writeFileSync } from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
@@ -28,11 +28,11 @@ const budget = Number(values.budget);
 setFlagsFromString('--expose-gc');
 const collect = runInNewContext('gc') as (options?: { type: 'minor' }) => void;
 
-/** One check of one file, read anew: what an earlier check left behind must not help. */
+/** Rereads the file for every check, so that a check cannot reuse the work of an earlier one. */
 async function once(file: string): Promise<{ result: History.HistoryResult; cpuMs: number }> {
   const columns = await readHistoryFile(file, { model });
-  // What reading left behind is not the check's to clear away; Porcupine's side does the same.
-  // A full collection would also drop compiled code.
+  // Collects the reader's garbage outside the measurement, as the Porcupine harness does. A full
+  // collection would also discard compiled code.
   collect({ type: 'minor' });
   const before = cpuMs();
   const result = check(columns);
@@ -47,22 +47,22 @@ function check(columns: History.Columns): History.HistoryResult {
   });
 }
 
-/** CPU time of the process: the machine may be busy with other things. */
+/** Uses CPU time instead of wall time, because the machine may be busy with other work. */
 function cpuMs(): number {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1000;
 }
 
-/** The peak is of one file, not of those before it; where there is no /proc it is of all so far. */
+/** Resets the peak memory counter. Without /proc, the peak also covers the earlier files. */
 function forgetPeak(): void {
   try {
     writeFileSync('/proc/self/clear_refs', '5');
   } catch {
-    // Another system than Linux.
+    // Not Linux.
   }
 }
 
-/** The compiler has seen the code before anything is measured: some hundred checks. */
+/** Runs up to 300 rounds of checks, so that JIT compilation is not measured. */
 async function warmUp(): Promise<void> {
   const until = cpuMs() + Math.max(2000, 4 * budget);
   const histories: History.Columns[] = [];
@@ -71,10 +71,10 @@ async function warmUp(): Promise<void> {
   }
   for (let round = 0; round < 300 && cpuMs() < until; round += 1) {
     for (const columns of histories) if (cpuMs() < until) check(columns);
-    // Compilation goes on beside: let it arrive.
+    // Lets background compilation finish.
     await setImmediate();
   }
-  // The reader's code too, or its compilation is counted as the check's.
+  // Warms up the reader too. Otherwise its compilation would count towards the check.
   for (const file of positionals) if (cpuMs() < until + 500) await once(file);
 }
 

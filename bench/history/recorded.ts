@@ -1,6 +1,6 @@
 /**
- * Porcupine's own recorded histories (they ship in its Go module), turned into our format: 102
- * runs of etcd by Jepsen, and its key-value set; with the verdicts its tests expect.
+ * Converts the recorded histories in Porcupine's Go module to Bisim's format, with the verdicts
+ * that Porcupine's tests expect. They are 102 Jepsen runs of etcd and a set of key-value runs.
  */
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,7 +8,7 @@ import { join } from 'node:path';
 export interface Recorded {
   readonly name: string;
   readonly lines: readonly string[];
-  /** Undefined where its tests do not say. */
+  /** Undefined if Porcupine's tests do not give a verdict. */
   readonly expected: 'ok' | 'violation' | undefined;
 }
 
@@ -19,7 +19,7 @@ interface Open {
 const etcdLine =
   /^INFO\s+jepsen\.util\s+-\s+(\d+)\s+:(invoke|ok|fail|info)\s+:(read|write|cas)\s+(.*)$/;
 
-/** The etcd runs: one register, values are numbers. */
+/** The etcd runs, which use one register with numeric values. */
 export function etcdHistories(module: string): Recorded[] {
   const tests = readFileSync(join(module, 'porcupine_test.go'), 'utf8');
   const folder = join(module, 'test_data', 'jepsen');
@@ -79,7 +79,7 @@ function valueOf(text: string): number | null {
 
 const kvLine = /:process (\d+), :type :(\w+), :f :(\w+), :key "(.*?)", :value (nil|"(.*)")\}/;
 
-/** Its key-value runs: get, put, append on ten keys; every key begins as the empty text. */
+/** The key-value runs: get, put and append on ten keys, each initially the empty string. */
 export function kvHistories(module: string): Recorded[] {
   const folder = join(module, 'test_data', 'kv');
   return readdirSync(folder)

@@ -1,7 +1,7 @@
-/** The generated sets of the bench, in batches that one process checks. */
+/** The generated history sets of the benchmark, in batches that are each checked by one process. */
 import type { GeneratedSet } from './generate.ts';
 
-/** Those with a figure to reach. */
+/** The large sets, which have performance targets. */
 export function* bigSets(seed: number): Iterable<GeneratedSet[]> {
   const base = { keys: 1, info: 0, bug: 'none', seed } as const;
   const unique = { ...base, kind: 'unique', clients: 50 } as const;
@@ -10,7 +10,7 @@ export function* bigSets(seed: number): Iterable<GeneratedSet[]> {
   yield [{ ...base, kind: 'cas', clients: 10, operations: 100_000 }];
 }
 
-/** Clients, operations, keys and kinds; in each batch all unknown outcomes and bugs. */
+/** Every combination of clients, operations, keys and kind. Each batch varies the faults. */
 export function* gridSets(seed: number): Iterable<GeneratedSet[]> {
   for (const operations of [1000, 10_000, 100_000])
     for (const kind of ['unique', 'cas', 'mixed'] as const)
@@ -19,7 +19,7 @@ export function* gridSets(seed: number): Iterable<GeneratedSet[]> {
           yield faults({ kind, clients, operations, keys, seed });
 }
 
-/** A part of the grid that ends in a few minutes. */
+/** A subset of the grid that finishes in a few minutes. */
 export function* someSets(seed: number): Iterable<GeneratedSet[]> {
   for (const batch of gridSets(seed)) {
     const few = batch.filter(({ clients, operations, info }) => {
@@ -29,7 +29,7 @@ export function* someSets(seed: number): Iterable<GeneratedSet[]> {
   }
 }
 
-/** For each idea of the engine, something that it is there for. */
+/** Sets chosen so that each of the checker's optimizations matters to at least one. */
 export function ablationSets(seed: number): GeneratedSet[] {
   const base = { keys: 1, info: 0, bug: 'none', seed } as const;
   return [

@@ -1,7 +1,8 @@
 /**
- * The table of a grid as Markdown: one row for each kind, number of operations and of keys, over
- * clients, unknown outcomes and bugs. Times are summed over what both decide; what Porcupine
- * leaves undecided is counted apart, as its time says only how long it tried.
+ * Formats the results of the grid as a Markdown table. Each row covers one kind, operation count
+ * and key count, across all client counts and faults. Times are summed over the histories that both
+ * checkers decide. Undecided histories are counted separately, because their time only reflects the
+ * timeout.
  */
 export interface Measure {
   readonly file: string;
@@ -17,7 +18,7 @@ export interface Pair {
   readonly theirs?: Measure;
 }
 
-/** Below this, warm, a ratio says more of the clock than of the checkers. */
+/** Below this time, a ratio reflects the clock's resolution more than the checkers. */
 const worthComparingMs = 5;
 
 const head = [
@@ -36,7 +37,7 @@ export function summaryTable(pairs: readonly Pair[]): string {
   return [head, ruler, ...rows].map((cells) => `| ${cells.join(' | ')} |\n`).join('');
 }
 
-/** unique-c50-n1000-k100-i5-stale: without clients and faults. */
+/** Names the row of a set such as unique-c50-n1000-k100-i5-stale, ignoring clients and faults. */
 function groupOf(name: string): string {
   const found = /^(\w+)-c\d+-n(\d+)-k(\d+)-/.exec(name);
   if (found === null) return name;

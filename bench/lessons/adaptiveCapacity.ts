@@ -1,13 +1,15 @@
 /**
- * Adaptive capacity, as DynamoDB had it before global admission: a baseline for the figures. It looks once a
- * minute, and gives partitions that were throttled more, in proportion, as long as the table is not over its
- * limit. What must hold: it acts on nothing but throttling that has happened.
+ * A model of the adaptive capacity that DynamoDB used before global admission control, as a
+ * baseline for the figures. Once a minute it raises each throttled partition's share in proportion
+ * to its throttling, provided that the table is below its limit.
+ *
+ * Invariant: It reacts only to throttling that has already happened.
  */
 import { partitionMax } from '../../src/services/admission/limits.ts';
 import type { Served } from './simulatedTable.ts';
 
 export const lookSeconds = 60;
-/** Of what was throttled, so much is added to a share at once. */
+/** The fraction of the throttled rate that one adjustment adds to a share. */
 const gain = 0.35;
 
 export class AdaptiveCapacity {
@@ -24,7 +26,7 @@ export class AdaptiveCapacity {
 
   readonly shareOf = (partition: number): number => this.#shares[partition]!;
 
-  /** After each second. */
+  /** Records the traffic of one second, and adjusts the shares at the end of each period. */
   look(served: readonly Served[]): void {
     for (const [i, each] of served.entries()) {
       this.#seen[i]!.served += each.served;
@@ -36,7 +38,7 @@ export class AdaptiveCapacity {
     const equal = this.#units / this.#shares.length;
     for (const [i, { throttled }] of this.#seen.entries()) {
       const missing = throttled / lookSeconds;
-      // A boost goes as slowly as it came, once nothing is throttled.
+      // Once throttling stops, a boost decays as slowly as it grew.
       const next =
         missing > 0 && all < this.#units
           ? this.#shares[i]! + gain * missing

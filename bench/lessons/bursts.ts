@@ -1,11 +1,11 @@
-/** What a partition keeps of its unused capacity, and how spikes use it up. */
+/** Plots how a partition saves unused capacity, and how spikes consume it. */
 import type { Chart } from './chart.ts';
 import type { Figure } from './figures.ts';
 import { equalShare, SimulatedTable, sumOf } from './simulatedTable.ts';
 
 const units = 100;
 const minutes = 40;
-/** Little, and every ten minutes much more for a minute or two; the third spike outlasts what is kept. */
+/** Low demand, with a spike every ten minutes. The third spike outlasts the burst capacity. */
 const demandAt = (minute: number): number => {
   const spike = minute % 10 < (minute >= 20 && minute < 30 ? 3 : 1.2);
   return spike ? 350 : 40;
@@ -15,7 +15,7 @@ const everySeconds = 10;
 
 export async function burstsChart(): Promise<Figure> {
   const table = new SimulatedTable({
-    ...{ units, isOnDemand: false, admission: equalShare(units, 1), partsASecond: 10 },
+    ...{ units, isOnDemand: false, admission: equalShare(units, 1), batchesPerSecond: 10 },
   });
   const demanded: [number, number][] = [];
   const served: [number, number][] = [];
@@ -39,13 +39,13 @@ export async function burstsChart(): Promise<Figure> {
       {
         ...{ label: 'writes per second', top: 400, ticks: [0, 100, 200, 300, 400] },
         series: [
-          { name: 'requested', look: 'plain', points: demanded },
-          { name: 'served', look: 'good', points: served },
+          { name: 'requested', style: 'plain', points: demanded },
+          { name: 'served', style: 'good', points: served },
         ],
       },
       {
         ...{ label: 'seconds of capacity', top: 300, ticks: [0, 100, 200, 300], height: 130 },
-        series: [{ name: 'burst capacity', look: 'other', points: kept }],
+        series: [{ name: 'burst capacity', style: 'other', points: kept }],
       },
     ],
   };

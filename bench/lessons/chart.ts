@@ -1,18 +1,21 @@
 /**
- * Lines over one axis, as an SVG that reads on light and on dark. What must hold: the same numbers make the
- * same text, and every axis says what it shows and in which unit.
+ * Draws line charts with a shared x axis as SVG, for both light and dark themes.
+ *
+ * Invariants:
+ * - The same data always produces the same SVG text.
+ * - Every axis is labelled with its quantity and unit.
  */
 export interface Series {
   readonly name: string;
   readonly points: readonly (readonly [x: number, y: number])[];
-  /** What it looks like: see `styles`. */
-  readonly look: Look;
+  /** The CSS class of the series, defined in `styles`. */
+  readonly style: Look;
 }
 
 export type Look = 'plain' | 'good' | 'bad' | 'other' | 'area';
 
 export interface Panel {
-  /** With its unit. */
+  /** The label of the y axis, including its unit. */
   readonly label: string;
   readonly top: number;
   readonly ticks: readonly number[];
@@ -25,7 +28,7 @@ export interface Chart {
   readonly label: string;
   readonly ticks: readonly number[];
   readonly panels: readonly Panel[];
-  /** Of a tick of the lower axis. */
+  /** Formats a tick of the x axis. */
   readonly tickText?: (x: number) => string;
 }
 
@@ -38,7 +41,7 @@ const gap = 16;
 const axisHeight = 50;
 const usualHeight = 210;
 
-/** Lines differ by more than their colours. */
+/** Lines differ in dash pattern as well as in colour. */
 const styles = `
   text { font: 13px system-ui, sans-serif; fill: #24292f }
   .title { font-size: 16px; font-weight: 600 }
@@ -65,7 +68,7 @@ const styles = `
 
 const escaped = (text: string): string => text.replaceAll('&', '&amp;').replaceAll('<', '&lt;');
 const shown = (number: number): string => number.toLocaleString('en-US');
-/** Tenths of a pixel are not seen. */
+/** Rounds to a tenth of a pixel, since more precision would be invisible. */
 const at = (number: number): string => String(Math.round(number * 10) / 10);
 
 class Drawing {
@@ -98,13 +101,13 @@ class Drawing {
 
   #legend(series: readonly Series[]): void {
     let x = left;
-    for (const { name, look } of series) {
+    for (const { name, style } of series) {
       const y = this.#y + 10;
-      if (look === 'area')
+      if (style === 'area')
         this.#parts.push(
           `<rect class="area" x="${at(x)}" y="${at(y - 5)}" width="24" height="9"/>`,
         );
-      else this.#line(x, y, x + 24, y, `line ${look}`);
+      else this.#line(x, y, x + 24, y, `line ${style}`);
       this.#text(x + 30, y + 4, name);
       x += 30 + name.length * 6.4 + 18;
     }
@@ -125,13 +128,13 @@ class Drawing {
     this.#parts.push(
       `<text transform="translate(16 ${at(middle)}) rotate(-90)" text-anchor="middle">${escaped(label)}</text>`,
     );
-    for (const { points, look } of series) {
+    for (const { points, style } of series) {
       const path = points.map(([x, y]) => `${at(xAt(x))} ${at(yAt(y))}`).join('L');
       const [from, to] = [points[0]?.[0] ?? 0, points.at(-1)?.[0] ?? 0];
       this.#parts.push(
-        look === 'area'
+        style === 'area'
           ? `<path class="area" d="M${at(xAt(from))} ${at(bottom)}L${path}L${at(xAt(to))} ${at(bottom)}Z"/>`
-          : `<path class="line ${look}" d="M${path}"/>`,
+          : `<path class="line ${style}" d="M${path}"/>`,
       );
     }
     this.#y = bottom + gap;

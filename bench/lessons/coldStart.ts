@@ -1,8 +1,10 @@
 /**
- * All routers forget at one moment what they know, under load: what that asks of whoever has the metadata.
- * Routers are those of a region (tables, routes, and the metadata service that they ask), with a network
- * between, and storage nodes that serve only so much; beside them stands the cache of old, as the article tells
- * of it: the whole map of a table is fetched as it is first touched, and 99.75 % of the requests find it there.
+ * Simulates all routers losing their caches at once under load, and measures the resulting metadata
+ * traffic. The routers, their caches and the metadata service are production code, connected by a
+ * simulated network to storage nodes of limited capacity.
+ *
+ * For comparison, it also models the conventional cache that the DynamoDB paper describes, which
+ * fetches a table's whole partition map on first use and has a hit rate of 99.75%.
  */
 import { RouteServer } from '../../src/services/metadata/routeServer.ts';
 import { Router } from '../../src/services/router/router.ts';
@@ -14,32 +16,32 @@ import { Caches, groupOf, idOf, queuedReads, tickMs } from './simulatedStorage.t
 
 const region = 'simulated';
 const address: Address = { host: 'm1', port: 1 };
-/** So many requests of the cache of old find what they need, where nothing happened lately. */
+/** The steady-state hit rate of the conventional cache. */
 const oldHits = 0.9975;
-/** Tables come into use one after the other: else all their records would grow old at one moment. */
+/** Tables come into use gradually, so that their cached records do not all expire together. */
 const comingMs = 1_000;
 const warmMs = 1_100;
 const lastMs = 50;
-/** A busy router has touched most of its tables after a few of these. */
+/** The length of a sample. A busy router touches most of its tables within a few samples. */
 export const stepMs = 2;
 
 export interface Load {
   readonly routers: number;
   readonly tables: number;
-  /** Of all routers. */
-  readonly requestsASecond: number;
+  /** The total over all routers. */
+  readonly requestsPerSecond: number;
 }
 
 export interface Step {
-  /** Requests of clients that began in it, and those of them that found all in the caches. */
+  /** The client requests that started in this sample, and how many of them hit every cache. */
   requests: number;
   hits: number;
-  /** What was asked of the metadata service, and read of the records of tables. */
+  /** Queries to the metadata service, and reads of table records. */
   asked: number;
   read: number;
-  /** What the cache of old would have fetched. */
+  /** The fetches that the conventional cache would have made. */
   old: number;
-  /** Of those requests that were served. */
+  /** The latencies of the requests that succeeded. */
   readonly tookMs: number[];
 }
 
@@ -47,7 +49,7 @@ const newStep = (): Step => {
   return { requests: 0, hits: 0, asked: 0, read: 0, old: 0, tookMs: [] };
 };
 
-/** Frames take their time, and come in order. */
+/** Delivers frames in order, after 1 ms. */
 class SimulatedWire implements Wire {
   readonly #clock: Clock;
   #door: LinkEvents | undefined;
@@ -62,14 +64,14 @@ class SimulatedWire implements Wire {
   }
 
   async connect(_: Address, events: LinkEvents): Promise<Link> {
-    const [here, there] = [events, this.#door!].map((side) => ({ heard: side.frame }));
+    const [here, there] = [events, this.#door!].map((side) => ({ onFrame: side.frame }));
     const linkTo = (own: typeof here, other: () => Link, to: typeof here): Link => ({
       remote: '',
       send: (content) => {
-        this.#clock.after(1, () => to!.heard(Buffer.from(content), other()));
+        this.#clock.after(1, () => to!.onFrame(Buffer.from(content), other()));
         return true;
       },
-      heardBy: (heard) => void (own!.heard = heard),
+      heardBy: (onFrame) => void (own!.onFrame = onFrame),
       close: () => undefined,
     });
     const client: Link = linkTo(here, () => server, there);
@@ -98,15 +100,15 @@ class LoadedRouters {
   readonly #stored: () => Promise<void>;
   readonly #routers: readonly Router[];
   #caches: readonly Caches[];
-  /** Until when the caches of old know a table: all tables of one router, then those of the next. */
+  /** When each entry of the conventional caches expires, indexed by router and then by table. */
   readonly #old: number[];
-  /** So long that as many requests find a table as did. */
+  /** The lifetime of a conventional cache entry, chosen to yield the target hit rate. */
   readonly #keptMs: number;
-  /** What happens is counted there. */
+  /** The sample in which events are currently counted. */
   step = newStep();
 
   constructor(load: Load, clock: Clock, wire: Wire) {
-    const { routers, tables, requestsASecond } = load;
+    const { routers, tables, requestsPerSecond } = load;
     const entries = routers * tables;
     this.#load = load;
     this.#clock = clock;
@@ -114,11 +116,11 @@ class LoadedRouters {
     const o = { instances: [address], region, wire, clock };
     this.#routers = Array.from({ length: routers }, () => new Router(o));
     this.#caches = this.#empty();
-    this.#keptMs = (1_000 * entries) / requestsASecond / (1 - oldHits);
-    // As after a long time: they end one after the other.
+    this.#keptMs = (1_000 * entries) / requestsPerSecond / (1 - oldHits);
+    // Staggers the expiry times, as in a steady state.
     this.#old = Array.from({ length: entries }, (_, i) => comingMs + (this.#keptMs * i) / entries);
     clock.every(tickMs, () => {
-      for (let i = 0; i < (requestsASecond * tickMs) / 1_000; i += 1) void this.#request();
+      for (let i = 0; i < (requestsPerSecond * tickMs) / 1_000; i += 1) void this.#request();
     });
   }
 
@@ -130,7 +132,7 @@ class LoadedRouters {
     return this.#routers.map((router) => new Caches(router, this.#clock, read));
   }
 
-  /** All that they know of tables and routes is lost. */
+  /** Discards all cached tables and routes. */
   forget(): void {
     this.#caches = this.#empty();
     this.#old.fill(0);
@@ -156,7 +158,7 @@ class LoadedRouters {
   }
 }
 
-/** The steps of the second before all caches are lost, and of the second after it. */
+/** Returns the samples of the second before all caches are lost, and of the second after. */
 export async function coldStart(load: Load): Promise<Record<'warm' | 'cold', readonly Step[]>> {
   const clock = new SimulatedClock();
   const wire = new SimulatedWire(clock);
@@ -176,7 +178,7 @@ export async function coldStart(load: Load): Promise<Record<'warm' | 'cold', rea
   const warm = await second();
   routers.forget();
   const cold = await second();
-  // The last requests end under the same load.
+  // Lets the last requests finish under the same load.
   routers.step = newStep();
   await clock.pass(lastMs);
   return { warm, cold };

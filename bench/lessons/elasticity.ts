@@ -1,4 +1,7 @@
-/** A table on demand, from zero to 100,000 writes per second and back: its partitions split as it grows. */
+/**
+ * Plots an on-demand table that scales from zero to 100,000 writes per second and back. Its
+ * partitions split as the load grows.
+ */
 import { isHot, splitPlace } from '../../src/services/admission/splitPlace.ts';
 import { init, owns, split } from '../../src/protocol/split.ts';
 import type { Range } from '../../src/protocol/split.ts';
@@ -10,21 +13,26 @@ import { SimulatedTable, sumOf } from './simulatedTable.ts';
 import type { Served } from './simulatedTable.ts';
 
 const most = 100_000;
-/** Of a new table. */
+/** The write capacity of a new table. */
 const first = 4_000;
 const windowMinutes = 30;
-/** So long after a change everything is as it stays. */
+/** The system reaches a steady state this long after demand changes. */
 const settledSeconds = 60;
-/** Splits follow what was consumed in this time. */
+/** Splits are decided from the consumption in an interval of this length. */
 const lookSeconds = 10;
 const keys = 16_384;
 const placesMax = 256;
 
-/** It is idle at first, and then grows from one write a second to what a new table serves. */
+/**
+ * The table is idle at first. Demand then grows from one write per second to the initial capacity.
+ */
 const [idleMinutes, firstMinute] = [6, 10];
 const minutes = 240;
 
-/** Never more than twice the peak of half an hour ago; then a pause, all of it again at once, and nothing. */
+/**
+ * Demand doubles every 31 minutes, so it never exceeds twice the peak of half an hour earlier.
+ * After a pause it returns to the peak at once, and finally drops to zero.
+ */
 function demandAt(minute: number): number {
   if (minute < idleMinutes) return 0;
   if (minute < firstMinute) return 2 ** Math.floor(3 * (minute - idleMinutes));
@@ -40,7 +48,7 @@ class Partitions {
   readonly ranges: Range[] = evenParts(4).map((from, i, all) =>
     init({ table: 't', group: i, from, until: all[i + 1] ?? null }),
   );
-  /** By groups, the places of their keys. */
+  /** The key hashes of each group. */
   readonly #places: (readonly string[])[];
 
   constructor() {
@@ -48,12 +56,12 @@ class Partitions {
     this.#places = this.ranges.map((range) => all.filter((place) => owns(range, place)));
   }
 
-  /** Of all keys, what each partition has. */
+  /** The fraction of all keys that each partition owns. */
   get parts(): readonly number[] {
     return this.#places.map(({ length }) => length / keys);
   }
 
-  /** `writes`: a second, of all partitions. */
+  /** `writes` is the rate per second over all partitions. */
   splitHot(writes: number): void {
     for (const { group: parent, generation } of [...this.ranges]) {
       const places = this.#places[parent]!;
@@ -72,11 +80,11 @@ class Partitions {
 
 export async function elasticityChart(): Promise<Figure> {
   const table = new SimulatedTable({
-    ...{ units: first, isOnDemand: true, admission: 'global', partsASecond: 1 },
+    ...{ units: first, isOnDemand: true, admission: 'global', batchesPerSecond: 1 },
   });
   const partitions = new Partitions();
   const [asked, served, counts] = [[], [], []] as [number, number][][];
-  /** By loads: what is throttled of a small one would vanish in the sum of all. */
+  /** Totals for each level of demand. An overall total would hide throttling at low demand. */
   const byDemand = new Map<number, Served>();
   let [consumed, changedAt] = [0, 0];
   let { parts } = partitions;
@@ -110,13 +118,13 @@ export async function elasticityChart(): Promise<Figure> {
           ticks: [0, 25_000, 50_000, 75_000, 100_000],
         },
         series: [
-          { name: 'served', look: 'good', points: served! },
-          { name: 'requested', look: 'plain', points: asked! },
+          { name: 'served', style: 'good', points: served! },
+          { name: 'requested', style: 'plain', points: asked! },
         ],
       },
       {
         ...{ label: 'partitions', top: 400, ticks: [0, 200, 400], height: 110 },
-        series: [{ name: 'partitions of the table', look: 'other', points: counts! }],
+        series: [{ name: 'partitions of the table', style: 'other', points: counts! }],
       },
     ],
   };

@@ -1,4 +1,4 @@
-/** All figures of docs/internals/lessons.md, by the names of their files. */
+/** All figures of docs/internals/lessons.md, keyed by file name. */
 import { burstsChart } from './bursts.ts';
 import type { Chart } from './chart.ts';
 import { metadataLoadChart } from './metadataLoad.ts';
@@ -8,9 +8,9 @@ import { skewChart } from './skew.ts';
 
 export interface Figure {
   readonly chart: Chart;
-  /** What the page says of it. */
+  /** Phrases with results, which the page must quote exactly. */
   readonly facts: readonly string[];
-  /** What is held to a bound, whatever the page says. */
+  /** Results that a test checks against fixed bounds, independently of the page's text. */
   readonly measures?: Readonly<Record<string, number>>;
 }
 

@@ -1,4 +1,4 @@
-/** Partitions that become hot: how late adaptive capacity follows, beside global admission. */
+/** Plots how slowly adaptive capacity reacts to hot partitions, compared with global admission. */
 import { AdaptiveCapacity } from './adaptiveCapacity.ts';
 import type { Chart } from './chart.ts';
 import type { Figure } from './figures.ts';
@@ -17,20 +17,20 @@ interface Run {
   readonly after: (served: readonly Served[]) => void;
 }
 
-function adaptive(partsASecond: number): Run {
+function adaptive(batchesPerSecond: number): Run {
   const capacity = new AdaptiveCapacity(units, partitions);
   const admission = capacity.shareOf;
-  const table = new SimulatedTable({ units, isOnDemand: false, admission, partsASecond });
+  const table = new SimulatedTable({ units, isOnDemand: false, admission, batchesPerSecond });
   table.beginSpent(partitions);
   return { table, after: (served) => capacity.look(served) };
 }
 
-function global(partsASecond: number): Run {
-  const o = { units, isOnDemand: false, admission: 'global', partsASecond } as const;
+function global(batchesPerSecond: number): Run {
+  const o = { units, isOnDemand: false, admission: 'global', batchesPerSecond } as const;
   return { table: new SimulatedTable(o), after: () => undefined };
 }
 
-/** Gives what came of each second. */
+/** Returns the total traffic of each second. */
 async function run({ table, after }: Run, minutes: number, hotAt: Hot): Promise<readonly Served[]> {
   const seconds: Served[] = [];
   for (let second = 0; second < minutes * 60; second += 1) {
@@ -58,7 +58,7 @@ const shareOf = (seconds: readonly Served[]): string => {
 export async function lagChart(): Promise<Figure> {
   const seconds = await run(adaptive(10), 20, (minute) => (minute < hotMinute ? undefined : 0));
   const all = points(seconds, ({ served, throttled }) => served + throttled, 10);
-  // Until less than a twentieth of all is throttled.
+  // The lag ends when throttling falls below a twentieth of a hot and a normal partition's demand.
   const throttled = points(seconds, (each) => each.throttled, 30);
   const [untilMinute = 0] = throttled.findLast(([, writes]) => writes > (hot + rest) / 20) ?? [];
   const lag = untilMinute - hotMinute;
@@ -75,14 +75,14 @@ export async function lagChart(): Promise<Figure> {
         series: [
           {
             name: 'the table’s capacity',
-            look: 'other',
+            style: 'other',
             points: [
               [0, units],
               [20, units],
             ],
           },
-          { name: 'requested', look: 'plain', points: all },
-          { name: 'served', look: 'bad', points: points(seconds, ({ served }) => served, 10) },
+          { name: 'requested', style: 'plain', points: all },
+          { name: 'served', style: 'bad', points: points(seconds, ({ served }) => served, 10) },
         ],
       },
     ],
@@ -105,8 +105,8 @@ export async function movingChart(): Promise<Figure> {
       {
         ...{ label: 'throttled writes per second', top: 600, ticks: [0, 200, 400, 600] },
         series: [
-          { name: 'adaptive capacity', look: 'area', points: throttled(before) },
-          { name: 'global admission', look: 'good', points: throttled(now) },
+          { name: 'adaptive capacity', style: 'area', points: throttled(before) },
+          { name: 'global admission', style: 'good', points: throttled(now) },
         ],
       },
     ],

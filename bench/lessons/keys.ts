@@ -1,4 +1,4 @@
-/** Where keys stand, as a region places them. */
+/** Maps numbered keys to key hashes and partitions, in the same way as a region. */
 import { evenParts, partitionPrefix, placeOfKey } from '../../src/storage/placement.ts';
 
 const table = 'a'.repeat(16);
@@ -6,7 +6,7 @@ const table = 'a'.repeat(16);
 export const placeOf = (key: number): string =>
   placeOfKey(partitionPrefix(table, `s${key.toString(36)}`));
 
-/** Of so many partitions that are alike, the one that has a key. */
+/** The index of the partition that owns the key, among partitions of equal size. */
 export function partitionOf(key: number, partitions: number): number {
   const place = placeOf(key);
   return evenParts(partitions).findLastIndex((from) => from <= place);

@@ -1,13 +1,13 @@
-/** What routers ask of whoever has the metadata, before and after all of them lose what they know. */
+/** Plots the routers' metadata traffic before and after they all lose their caches. */
 import { coldStart, stepMs } from './coldStart.ts';
 import type { Step } from './coldStart.ts';
 import type { Chart } from './chart.ts';
 import type { Figure } from './figures.ts';
 
-const load = { routers: 8, requestsASecond: 16_000 };
-/** Each router reads the record of each table anew: the more of them, the longer reads wait for each other. */
+const load = { routers: 8, requestsPerSecond: 16_000 };
+/** Every router rereads the record of every table, so more tables make reads queue for longer. */
 const [fewTables, manyTables] = [15, 50];
-/** A router sends its questions so often: shorter times would show its turns. */
+/** Routers send their queries at this interval. A finer resolution would only show the batching. */
 const pointMs = 20;
 const [fromMs, untilMs] = [-200, 400];
 
@@ -47,7 +47,7 @@ function points({ warm, cold }: Run, of: Measure): readonly [number, number][] {
   );
 }
 
-/** In the first so many milliseconds after the loss, as a multiple of what it was before. */
+/** A metric over the first `ms` after the cache loss, as a multiple of its value before. */
 const timesOf = ({ warm, cold }: Run, of: Measure, ms = 1_000): number =>
   of(cold.slice(0, ms / stepMs)) / of(warm);
 
@@ -60,16 +60,16 @@ function chartOf(few: Run, many: Run): Chart {
         label: 'lookups per second',
         ...{ top: 24_000, ticks: [0, 8_000, 16_000, 24_000] },
         series: [
-          { name: 'conventional cache', look: 'area', points: points(few, old) },
-          { name: 'triad: metadata service', look: 'good', points: points(few, asked) },
-          { name: 'triad: table definitions', look: 'other', points: points(few, read) },
+          { name: 'conventional cache', style: 'area', points: points(few, old) },
+          { name: 'triad: metadata service', style: 'good', points: points(few, asked) },
+          { name: 'triad: table definitions', style: 'other', points: points(few, read) },
         ],
       },
       {
         ...{ label: 'p99, ms', top: 60, ticks: [0, 20, 40, 60], height: 130 },
         series: [
-          { name: `${fewTables} tables`, look: 'good', points: points(few, p99Ms) },
-          { name: `${manyTables} tables`, look: 'bad', points: points(many, p99Ms) },
+          { name: `${fewTables} tables`, style: 'good', points: points(few, p99Ms) },
+          { name: `${manyTables} tables`, style: 'bad', points: points(many, p99Ms) },
         ],
       },
     ],

@@ -1,4 +1,4 @@
-/** Time that passes when it is told to, with timers: the same run is the same to the last byte. */
+/** A clock with timers that advances only on request, so that simulations are deterministic. */
 import type { Clock, Timer } from '../../src/world/clock.ts';
 
 interface Due {
@@ -7,12 +7,12 @@ interface Due {
   isCancelled: boolean;
 }
 
-/** What was asked for before is answered. */
+/** Lets pending promise callbacks run. */
 const settled = (): Promise<void> => new Promise((done) => setImmediate(done));
 
 export class SimulatedClock implements Clock {
   #nowMs = 0;
-  /** In the order of their times; those of one time in the order in which they were begun. */
+  /** Sorted by due time. Timers with the same due time are in order of creation. */
   readonly #due: Due[] = [];
 
   readonly nowMs = (): number => this.#nowMs;

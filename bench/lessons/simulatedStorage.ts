@@ -1,4 +1,7 @@
-/** What a router reads in a region of many tables: their records, and items; and how long it waits for that. */
+/**
+ * Simulates the storage nodes of a region with many tables: the table records and items that a
+ * router reads, and the latency of those reads.
+ */
 import type { Table } from '../../src/api/table/table.ts';
 import { Tables } from '../../src/api/table/tables.ts';
 import { storedText } from '../../src/item/storedText.ts';
@@ -15,9 +18,9 @@ export const groupOf = (table: number): number => placedAfter + 2 + table;
 const nameOf = (table: number): string => `table-${table}`;
 
 const records = partitionPrefix(tablesId, '');
-/** Where the records of tables of earlier versions stand: there are none. */
+/** The key prefix under which earlier versions stored table records. It is empty here. */
 const olderRecords = partitionPrefix('0'.repeat(16), '');
-/** Says which group has the records. */
+/** The record that names the group which stores the table records. */
 const home = JSON.stringify({
   table: 'active',
   groups: [{ phase: 'made', number: placedAfter + 1 }],
@@ -38,7 +41,7 @@ function recordOf(table: number): string {
   );
 }
 
-/** Undefined: the key is of an item. */
+/** Returns undefined if the key belongs to an item instead of metadata. */
 function metadataAt(key: string): string | null | undefined {
   if (key.startsWith(homePrefix)) return home;
   if (key.startsWith(olderRecords)) return null;
@@ -46,10 +49,10 @@ function metadataAt(key: string): string | null | undefined {
   return recordOf(Number(key.slice(records.length + 'table-'.length)));
 }
 
-/** Ends when the storage nodes have answered a read. */
+/** Resolves when the storage nodes have answered a read. */
 export type Read = (of: 'metadata' | 'item') => Promise<void>;
 
-/** The caches of an endpoint, put together as `TableService` does, and empty at first. */
+/** An endpoint's caches, wired together as in `TableService`. They start empty. */
 export class Caches {
   readonly #items: ItemClient;
   readonly #tables: Tables;
@@ -67,7 +70,7 @@ export class Caches {
     this.#tables = new Tables({ items, clock, groups, nowMs: () => clock.nowMs() });
   }
 
-  /** Whether a request finds the table's record and its routes, and waits for neither. */
+  /** Whether both the table's record and its routes are cached. */
   has(table: number): boolean {
     return this.#tables.known(nameOf(table)) !== undefined && this.#items.isPlaced(idOf(table));
   }
@@ -78,12 +81,14 @@ export class Caches {
   }
 }
 
-/** The strong reads a second of three nodes: see docs/internals/performance.md. */
+/**
+ * The consistent reads per second that three nodes can serve. See docs/internals/performance.md.
+ */
 export const capacity = 23_000;
-/** Answers come at whole ticks: each moment at which something happens costs the simulation a turn. */
+/** Responses are rounded up to whole ticks, because each distinct time costs an event loop turn. */
 export const tickMs = 0.25;
 
-/** Reads wait for those before them; then most take a millisecond or two, and some far longer. */
+/** Reads wait in one queue, and then take 1 ms plus an exponentially distributed delay. */
 export function queuedReads(clock: Clock, random: () => number): () => Promise<void> {
   let freeMs = 0;
   return () => {

@@ -1,7 +1,8 @@
 /**
- * A table under load in time that passes as it is told, admitted by the code that a region runs: tolls at the
- * routers, buckets of the table at a server, buckets of each partition. What must hold: a run follows from
- * its demand alone.
+ * Simulates a table under load in virtual time, using production admission code: the routers'
+ * admission clients, a server's token buckets for the table, and each partition's buckets.
+ *
+ * Invariant: The result of a run depends only on its demand.
  */
 import { partitionMax } from '../../src/services/admission/limits.ts';
 import { PartitionBuckets } from '../../src/services/admission/partitionBuckets.ts';
@@ -12,15 +13,15 @@ import type { TableRate } from '../../src/services/admission/tableLimits.ts';
 import { SimulatedClock } from './simulatedClock.ts';
 
 /**
- * Who decides what a partition may serve. `global`: tokens of the whole table, as triad does it; else a share
- * of the table that each partition has for itself.
+ * The admission policy. `global` uses tokens for the whole table, as triad does. A function instead
+ * returns each partition's own share of the table's capacity.
  */
 export type Admission = 'global' | ((partition: number) => number);
 
 export interface TableOptions extends TableRate {
   readonly admission: Admission;
   readonly routers?: number;
-  readonly partsASecond?: number;
+  readonly batchesPerSecond?: number;
 }
 
 export interface Served {
@@ -29,7 +30,9 @@ export interface Served {
   readonly throttled: number;
 }
 
-/** What comes in a second comes in so many parts, each admitted or not. */
+/**
+ * Each second's demand is divided into this many batches, each admitted or throttled as a whole.
+ */
 const usualParts = 4;
 
 export class SimulatedTable {
@@ -51,7 +54,7 @@ export class SimulatedTable {
     });
   }
 
-  /** `partition`: undefined where none of them can refuse it. */
+  /** An undefined `partition` skips the partition's own limit. */
   async #admits(partition: number | undefined, units: number): Promise<boolean> {
     const asked = { partition: `${partition}`, term: 1, followers: [], kind: 'write' } as const;
     const cost = Math.max(1, Math.round(units * 1_000));
@@ -75,7 +78,9 @@ export class SimulatedTable {
     }
   }
 
-  /** Partitions begin with nothing kept for bursts, as after a long load: their shares were next to nothing. */
+  /**
+   * Empties the partitions' burst capacity, as after sustained load, by giving them a tiny share.
+   */
   beginSpent(partitions: number): void {
     for (let partition = 0; partition < partitions; partition += 1) {
       const asked = { partition: `${partition}`, term: 1, followers: [], kind: 'write' } as const;
@@ -83,29 +88,29 @@ export class SimulatedTable {
     }
   }
 
-  /** What a partition has kept for bursts, in capacity units. */
+  /** A partition's saved burst capacity, in capacity units. */
   kept(partition: number): number {
     return this.#buckets.kept(`${partition}`, 'write') / 1_000;
   }
 
-  /** One second of a demand of so many units for each partition. */
+  /** Simulates one second. `demand` has the capacity units requested from each partition. */
   async second(demand: readonly number[]): Promise<readonly Served[]> {
-    const { partsASecond = usualParts } = this.#o;
+    const { batchesPerSecond = usualParts } = this.#o;
     const sums = demand.map(() => ({ served: 0, throttled: 0 }));
-    for (let part = 0; part < partsASecond; part += 1) {
+    for (let part = 0; part < batchesPerSecond; part += 1) {
       for (const [partition, units] of demand.entries()) {
         if (units <= 0) continue;
-        const each = units / partsASecond;
+        const each = units / batchesPerSecond;
         void this.#admits(partition, each).then((admitted) => {
           sums[partition]![admitted ? 'served' : 'throttled'] += each;
         });
       }
-      await this.clock.pass(1_000 / partsASecond);
+      await this.clock.pass(1_000 / batchesPerSecond);
     }
     return sums;
   }
 
-  /** One in which partitions serve what they served in the one before, with room to spare. */
+  /** A faster way to simulate a steady second, in which no partition is near its own limit. */
   async steadySecond(units: number): Promise<Served> {
     const admitted = units === 0 || this.#admits(undefined, units);
     await this.clock.pass(1_000);
@@ -118,7 +123,7 @@ export const sumOf = (all: readonly Served[]): Served => ({
   throttled: all.reduce((sum, { throttled }) => sum + throttled, 0),
 });
 
-/** The equal share of each partition, as DynamoDB began with. */
+/** Divides the capacity equally among partitions, as DynamoDB originally did. */
 export const equalShare =
   (units: number, partitions: number): Admission =>
   () =>

@@ -1,4 +1,4 @@
-/** How much of a load below its limit a table refuses, the more of it goes to few keys. */
+/** Plots how throttling grows with key skew, for a load below the table's capacity. */
 import { partitionOf } from './keys.ts';
 import type { Chart, Look, Series } from './chart.ts';
 import type { Figure } from './figures.ts';
@@ -6,14 +6,14 @@ import { equalShare, SimulatedTable, sumOf } from './simulatedTable.ts';
 import type { Admission } from './simulatedTable.ts';
 
 const units = 6_000;
-/** The load never exceeds what the table has. */
+/** The load stays below the table's capacity. */
 const load = 0.7 * units;
 const keys = 2_000;
 const skews = [0, 0.2, 0.4, 0.6, 0.8, 1];
-/** Until what is kept is even, and the time that is looked at. */
+/** The time for the token buckets to settle, and the time that is measured. */
 const [beforeSeconds, seconds] = [4, 6];
 
-/** What comes to each partition, where the n-th key is asked for in proportion to 1 / n^skew. */
+/** Each partition's demand, when the nth key is requested in proportion to 1 / n^skew. */
 export function demandOf(skew: number, partitions: number): readonly number[] {
   const weights = Array.from({ length: keys }, (_, i) => (i + 1) ** -skew);
   const all = weights.reduce((sum, each) => sum + each, 0);
@@ -39,13 +39,13 @@ async function throttled(skew: number, partitions: number, admission: Admission)
 
 async function line(
   name: string,
-  look: Look,
+  style: Look,
   partitions: number,
   admission: Admission,
 ): Promise<Series> {
   const points: [number, number][] = [];
   for (const skew of skews) points.push([skew, await throttled(skew, partitions, admission)]);
-  return { name, look, points };
+  return { name, style, points };
 }
 
 export async function skewChart(): Promise<Figure> {

@@ -1,7 +1,6 @@
 /**
- * Three replicas of one group in this process: their logs on disks in memory, messages handed over as
- * they are, time that passes when it is told to. They run the build they are given, and record into
- * a folder where one is named.
+ * Runs three replicas of one group in this process, with in-memory disks, unserialized messages and
+ * a manual clock. They run the given build, and can record their steps into a directory.
  */
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -48,7 +47,7 @@ export interface Build {
   readonly recorder: typeof RecorderModule;
 }
 
-/** From a folder that a build of src lies in, and the build of the toolkit. */
+/** Loads the modules from a build of src in `folder`, and a build of the toolkit in `toolkit`. */
 export async function load(folder: string, toolkit: string): Promise<Build> {
   const from = (...path: readonly string[]): Promise<unknown> =>
     import(pathToFileURL(join(...path)).href);
@@ -73,7 +72,7 @@ export async function turnsOf(count: number): Promise<void> {
   for (let turn = 0; turn < count; turn += 1) await new Promise((done) => setImmediate(done));
 }
 
-/** Three replicas that hand each other what they send, in turns of the event loop. */
+/** Three replicas whose messages are delivered on the next turn of the event loop. */
 export class Group {
   readonly #replicas = new Map<string, Replica>();
   readonly #mail: Mail[] = [];
@@ -146,7 +145,7 @@ export class Group {
     for (const replica of dirty) replica.settle();
   }
 
-  /** Time passes until one of them serves. */
+  /** Advances the clock until a replica serves as leader, and returns that replica. */
   async lead(): Promise<Replica> {
     for (let tries = 0; tries < 10_000; tries += 1) {
       const all = [...this.#replicas.values()];
@@ -159,7 +158,7 @@ export class Group {
       }
       await turnsOf(10);
     }
-    throw new Error('nobody leads');
+    throw new Error('no leader was elected');
   }
 
   async close(): Promise<void> {

@@ -1,7 +1,7 @@
 /**
- * One of the three processes of bench/relay.ts. It sends what clients put on to the two others, and answers
- * once it and one of them have it on their disks. It has no keys, checksums, elections or items: all values are
- * of one length, and a byte answers each.
+ * One of the three processes of bench/relay.ts. It forwards each put to the other two, and replies
+ * once the value is on its own disk and on one other. It has no keys, checksums, elections or
+ * items. All values have the same length, and an acknowledgement is one byte.
  */
 import { once } from 'node:events';
 import { constants, openSync, writev } from 'node:fs';
@@ -16,47 +16,49 @@ const log = openSync(process.argv[2]!, O_WRONLY | O_CREAT | O_APPEND | O_DSYNC);
 const value = Buffer.alloc(valueBytes);
 const done = Buffer.alloc(1);
 
-/** What has come since the last write of the log began, and what follows once it is kept. */
-let batch: { chunks: Buffer[]; kept: (() => void)[] } = { chunks: [], kept: [] };
+/**
+ * The data received since the last log write started, and the callbacks to run once it is durable.
+ */
+let batch: { chunks: Buffer[]; callbacks: (() => void)[] } = { chunks: [], callbacks: [] };
 let isWriting = false;
 
 function write(): void {
-  const { chunks, kept } = batch;
+  const { chunks, callbacks } = batch;
   isWriting = chunks.length > 0;
   if (!isWriting) return;
-  batch = { chunks: [], kept: [] };
+  batch = { chunks: [], callbacks: [] };
   writev(log, chunks, (error) => {
     if (error !== null) throw error;
-    for (const each of kept) each();
+    for (const callback of callbacks) callback();
     write();
   });
 }
 
-function keep(chunk: Buffer, kept: () => void): void {
+function keep(chunk: Buffer, onDurable: () => void): void {
   batch.chunks.push(chunk);
-  batch.kept.push(kept);
+  batch.callbacks.push(onDurable);
   if (!isWriting) setImmediate(write);
   isWriting = true;
 }
 
-/** Who waits for an answer, in the order of the log. */
+/** The clients that await an acknowledgement, in log order. */
 const waiting = new Queue<Socket>();
-const peers: { readonly socket: Socket; kept: number }[] = [];
-const own = { unsent: 0, kept: 0, answered: 0 };
+const peers: { readonly socket: Socket; durable: number }[] = [];
+const own = { unsent: 0, durable: 0, answered: 0 };
 
 function answer(): void {
-  const chosen = Math.min(own.kept, Math.max(...peers.map(({ kept }) => kept)));
+  const chosen = Math.min(own.durable, Math.max(...peers.map(({ durable }) => durable)));
   for (; own.answered < chosen; own.answered += 1) waiting.shift()!.write(done);
 }
 
-/** All puts of a turn leave together. */
+/** Sends all puts of one event loop turn together. */
 function sendOn(): void {
   const count = own.unsent;
   const values = Buffer.allocUnsafe(count * valueBytes);
   own.unsent = 0;
   for (const { socket } of peers) socket.write(values);
   keep(values, () => {
-    own.kept += count;
+    own.durable += count;
     answer();
   });
 }
@@ -89,9 +91,9 @@ async function serve(
 process.once('disconnect', () => process.exit());
 process.once('message', (others: readonly Ports[]) => {
   for (const { follow: port } of others) {
-    const peer = { socket: connect({ host: '127.0.0.1', port, noDelay: true }), kept: 0 };
+    const peer = { socket: connect({ host: '127.0.0.1', port, noDelay: true }), durable: 0 };
     eachUnit(peer.socket, 1, (count) => {
-      peer.kept += count;
+      peer.durable += count;
       answer();
     });
     peers.push(peer);

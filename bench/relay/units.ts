@@ -1,11 +1,11 @@
-/** What the processes of bench/relay.ts say to each other: on each connection units of one length. */
+/** The protocol of bench/relay.ts: each connection carries messages ("units") of a fixed length. */
 import type { Socket } from 'node:net';
 
 export const valueBytes = 1_024;
 
 export type Ports = Readonly<Record<'put' | 'get' | 'follow', number>>;
 
-/** Tells how many have become whole. */
+/** Calls back with the number of units that each chunk completes. */
 export function eachUnit(socket: Socket, unitBytes: number, take: (count: number) => void): void {
   let bytes = 0;
   socket.on('data', ({ length }: Buffer) => {
@@ -13,6 +13,6 @@ export function eachUnit(socket: Socket, unitBytes: number, take: (count: number
     bytes = (bytes + length) % unitBytes;
     if (count > 0) take(count);
   });
-  // The processes end in any order.
+  // The processes exit in any order, so connection errors are expected.
   socket.on('error', () => undefined);
 }

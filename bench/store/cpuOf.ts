@@ -1,20 +1,19 @@
 /**
- * What processes have used: CPU seconds of all their threads, and memory, from /proc. Only Linux
- * tells it; elsewhere nothing is said.
+ * Reads the resource usage of processes from /proc. On systems other than Linux, results are NaN.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 
-/** Ticks a second, which Linux promises to programs. */
+/** USER_HZ, which is fixed by the Linux ABI. */
 const ticks = 100;
 const mega = 1 << 20;
 
 export const isTold = existsSync('/proc/self/stat');
 
-/** CPU seconds since it began. */
+/** The CPU seconds that all threads of the process have used since it started. */
 export function cpuOf(pid: number): number {
   if (!isTold) return NaN;
   const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
-  // The second field is the program's name in parentheses, and may hold anything.
+  // The second field is the program's name in parentheses, which may contain any character.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   return (Number(fields[11]) + Number(fields[12])) / ticks;
 }
@@ -40,9 +39,9 @@ const kilobytes = (text: string, name: string): number =>
   Number(new RegExp(`^${name}:\\s+(\\d+) kB$`, 'm').exec(text)?.[1] ?? NaN);
 
 export interface Memory {
-  /** Resident, what it shares with others included. */
+  /** The resident set size, which includes all shared memory. */
   readonly rssMb: number;
-  /** Its own, and its part of what it shares. */
+  /** The proportional set size: private memory plus this process's share of shared memory. */
   readonly pssMb: number;
 }
 

@@ -1,6 +1,7 @@
 /**
- * Loads of operations, and how long each took. A closed load has one operation a connection under way;
- * an open one begins operations at times of its own, and counts from those.
+ * Generates load and measures latency. A closed-loop load keeps one operation in flight on each
+ * connection. An open-loop load starts operations at Poisson arrival times and measures from the
+ * scheduled time, which avoids coordinated omission.
  */
 export interface Loaded {
   readonly done: number;
@@ -9,13 +10,13 @@ export interface Loaded {
   readonly p50Ms: number;
   readonly p99Ms: number;
   readonly maxMs: number;
-  /** Of all that were done, in rising order. */
+  /** The latencies of all successful operations, in ascending order. */
   readonly latenciesMs: Float64Array;
 }
 
 export type Run = (client: number) => Promise<unknown>;
 
-/** Numbers from 0 to 1 that a seed repeats. */
+/** Returns a seeded generator of numbers in [0, 1). */
 export function randomOf(seed: number): () => number {
   let state = seed >>> 0;
   return () => {
@@ -41,7 +42,7 @@ class Measured {
     }
   }
 
-  /** The rate is that of the time in which operations began; late answers belong to it. */
+  /** The duration runs until now, so it includes the wait for the last responses. */
   result(): Loaded {
     const sorted = Float64Array.from(this.#latencies).sort();
     return {

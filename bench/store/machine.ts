@@ -1,6 +1,6 @@
 /**
- * What the machine's disk gives without us: appends of 1 KB and an fdatasync, one at a time, and
- * 64 in one write. The file lies where the region's logs lie.
+ * Measures the raw speed of a disk, as a baseline: each write appends a given number of 1 KB
+ * records and is followed by an fdatasync. Pass the directory that holds the region's logs.
  */
 import { closeSync, fdatasyncSync, openSync, rmSync, statfsSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
@@ -34,7 +34,7 @@ export function machineRate(folder: string, records: number, seconds: number): M
   return { perSecond: (1_000 * syncs * records) / tookMs, syncMs: tookMs / syncs, p99Ms };
 }
 
-/** By the magic numbers that Linux gives file systems. */
+/** File system names, by their Linux magic numbers. */
 const kinds = new Map([
   [0x01021994, 'tmpfs: an fsync costs nothing here'],
   [0xef53, 'ext4'],
