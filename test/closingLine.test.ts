@@ -1,4 +1,4 @@
-/** The closing line of CI: what counts as passed and failed, also where nothing could run. */
+/** Tests the summary line of CI: what counts as passed or failed, even if no test could run. */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -24,17 +24,17 @@ const file = (status: string, ...tests: string[]) => ({
 });
 const report = (...testResults: object[]): string => JSON.stringify({ testResults });
 
-describe('the closing line', () => {
+describe('the summary line', () => {
   for (const [title, text, failedCommands, line, code] of [
     ['counts tests', report(file('passed', 'passed', 'passed')), 0, '2 passed, 0 failed', 0],
     [
-      'names skipped ones',
+      'counts skipped tests',
       report(file('passed', 'passed', 'pending')),
       0,
       '1 passed, 0 failed, 1 skipped',
       0,
     ],
-    ['counts failed ones', report(file('failed', 'passed', 'failed')), 1, '1 passed, 2 failed', 1],
+    ['counts failed tests', report(file('failed', 'passed', 'failed')), 1, '1 passed, 2 failed', 1],
     [
       'counts a file that failed to import',
       report(file('failed'), file('passed', 'passed')),
@@ -44,16 +44,16 @@ describe('the closing line', () => {
     ],
     ['counts a hook that failed', report(file('failed', 'passed')), 0, '1 passed, 1 failed', 1],
     ['counts failed commands', report(file('passed', 'passed')), 2, '1 passed, 2 failed', 1],
-    ['fails where no test ran', report(), 0, '0 passed, 1 failed', 1],
+    ['fails if no test ran', report(), 0, '0 passed, 1 failed', 1],
     [
-      'fails where all were skipped',
+      'fails if all tests were skipped',
       report(file('passed', 'skipped')),
       0,
       '0 passed, 1 failed, 1 skipped',
       1,
     ],
     ['fails without a report', undefined, 1, '0 passed, 2 failed', 1],
-    ['fails on a cut report', '{"testResults":[', 0, '0 passed, 1 failed', 1],
+    ['fails on a truncated report', '{"testResults":[', 0, '0 passed, 1 failed', 1],
   ] as const) {
     it(title, () => {
       expect(close(text, failedCommands)).toEqual([line, code]);

@@ -1,6 +1,6 @@
 /**
- * The rules of the architecture, held over the repository as it stands. What each rule
- * catches is shown in test/tidy/rules.test.ts.
+ * Checks the repository against the architecture's rules. test/tidy/rules.test.ts shows what each
+ * rule catches.
  */
 import { fileURLToPath } from 'node:url';
 import { readFileSync } from 'node:fs';
@@ -44,21 +44,21 @@ const shown = (violations: readonly Violation[]): string[] =>
   violations.map(({ path, message }) => `${path}: ${message}`);
 
 const rules: Record<string, Rule> = {
-  'has no top-level folder beside those of the architecture': rooms.onlyKnownTopLevelFolders,
-  'imports along the arrows of the architecture': rooms.importsFollowTheArchitecture,
-  'imports packages that are declared': rooms.packagesAreDeclared,
-  'has no two rooms that import each other': rooms.noTwoWayPair,
-  'has rooms that import only what stands below them': roomsFollowTheirOrder,
+  'has only the top-level directories of the architecture': rooms.onlyKnownTopLevelFolders,
+  'has only imports that the architecture allows': rooms.importsFollowTheArchitecture,
+  'imports only declared packages': rooms.packagesAreDeclared,
+  'has no two directories that import each other': rooms.noTwoWayPair,
+  'has directories that import only from lower layers': roomsFollowTheirOrder,
   'has no runtime import cycle': noRuntimeCycles,
   'layers the API and the storage node': runtimeImportsFollowLayers,
   'has text on every page': style.pagesHaveText,
-  'has links that lead somewhere': linksLeadSomewhere,
+  'has no broken links': linksLeadSomewhere,
   'has named exports only': style.noDefaultExports,
   'has barrels at the published entries only': style.onlyEntriesAreBarrels,
-  'keeps the pure rooms pure': style.pureRoomsArePure,
+  'keeps the pure directories pure': style.pureRoomsArePure,
   'has a header on every spec': specs.specModulesHaveHeaders,
   'has cfgs that state what they check': specs.cfgsAreExplicit,
-  'has every model in its table': specs.modelsAreComplete,
+  'lists every model in its manifest': specs.modelsAreComplete,
   'checks the refinement in every model of Replication': specs.replicationModelsCheckRefinement,
   'has mutants that apply': specs.mutantsApply,
   'binds only protocol code that production uses': boundCodeRunsInProduction,
@@ -66,7 +66,7 @@ const rules: Record<string, Rule> = {
 };
 
 describe('the repository', () => {
-  it('is not empty as the rules see it', () => {
+  it('has files for the rules to check', () => {
     expect(files.has('package.json')).toBe(true);
     expect([...files.keys()].filter((path) => path.endsWith('.ts')).length).toBeGreaterThan(20);
   });
@@ -79,13 +79,13 @@ describe('the repository', () => {
 });
 
 describe('specs/README.md', () => {
-  it('is the page that the specs, their models and their code make', async () => {
+  it('is up to date with the specs, their models and their code', async () => {
     await expect(specsPage(files)).toMatchFileSnapshot('../specs/README.md');
   });
 });
 
 describe('recorded graphs', () => {
-  it('are of the specs as they are, at most 6 bytes a state and 10 MB in all (npm run record)', async () => {
+  it('match the current specs, and take at most 6 bytes per state and 10 MB in total (npm run record)', async () => {
     const transpiled = cacheFolder('transpiled');
     const config = await loadConfig(join(root, 'bisim.config.ts'), transpiled);
     const { models } = await loadProject(config, transpiled);
@@ -113,9 +113,9 @@ const java = await findJava().then(
   () => false,
 );
 
-describe.skipIf(!java)('one hop, with Java alone (SANY says what a spec declares)', () => {
+describe.skipIf(!java)('names that mirror a spec (needs Java, to parse the spec with SANY)', () => {
   for (const { spec, stem } of modulesWithCode(files)) {
-    it(`leads from ${spec} to its code, its tests and its binding`, async () => {
+    it(`match between ${spec} and its code, tests and binding`, async () => {
       const names = await namesOf(spec);
       const found = [
         ...codeNamesFollowSpec(files, stem, names),
@@ -127,12 +127,12 @@ describe.skipIf(!java)('one hop, with Java alone (SANY says what a spec declares
   }
 });
 
-/** What SANY says of a module: the actions of its Next, and its operators. */
+/** Uses SANY to list a module's operators and the actions of its Next. */
 async function namesOf(spec: string): Promise<SpecNames> {
   const path = join(root, spec);
   const libraryPaths = [join(root, 'specs/library')];
   const { constants } = await readSpec({ module: path, libraryPaths });
-  // Any value does: nothing is evaluated.
+  // Any value will do, because nothing is evaluated.
   const values = constants.map((name) => `CONSTANT ${name} = 0\n`).join('');
   const cfg = parseCfg(`SPECIFICATION Spec\n${values}`);
   const { actions, declarations } = await readBehaviour({ module: path, libraryPaths, cfg });

@@ -1,4 +1,4 @@
-/** Who is let in at an endpoint that other machines reach: by the files that its operator gives. */
+/** Tests the TLS and credentials settings of an endpoint that other machines can reach. */
 import { DynamoDBClient, ListTablesCommand } from '@aws-sdk/client-dynamodb';
 import { mkdtempSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { Agent } from 'node:https';
@@ -35,7 +35,7 @@ beforeAll(async () => {
 });
 afterAll(() => rmSync(folder, { recursive: true }));
 
-it('refuses what would let others read on the way, or come in by a key that everybody knows', () => {
+it('refuses to listen publicly without TLS or with the well-known default key', () => {
   expect(() => accessOf(open)).toThrow(/--certificate and --certificate-key/);
   expect(() => accessOf({ ...open, certificate: files.certificate })).toThrow(
     /must be given together/,
@@ -49,7 +49,7 @@ it('refuses what would let others read on the way, or come in by a key that ever
   expect(accessOf({ host: '127.0.0.1', auth: true }).secrets?.get('local')).toBe('local');
 });
 
-it('names the file that cannot be used, and why', () => {
+it('reports which file is unusable, and why', () => {
   const given = (credentials: string) => () => accessOf({ host: '::1', auth: true, credentials });
   expect(given(file('none'))).toThrow(/none cannot be used: ENOENT/);
   expect(given(write('empty', ''))).toThrow(/empty cannot be used: it has no profile/);
@@ -71,12 +71,12 @@ it.each([
   ['triad_read = prices,\n  carts', 'unknown setting carts in [shop]'],
   ['wJalrXUtnFEMI/K7MDENG', 'unknown setting in [shop]'],
   ['[shops]\ntriad_read = prices', 'triad_read in [shops] belongs to no key'],
-])('refuses a line that could leave a key unrestricted: %j', (line, message) => {
+])('rejects a line that could leave a key unrestricted: %j', (line, message) => {
   const credentials = write('misspelt', `${profile('shop', 'A', 'a')}region = local\n${line}\n`);
   expect(() => accessOf({ host: '::1', auth: true, credentials })).toThrow(message);
 });
 
-it('says once that a file was replaced by one that cannot be used', () => {
+it('keeps the old keys and warns once if the file is replaced by an unusable one', () => {
   const credentials = write('replaced', profile('a', 'A', 'a'));
   const warn = vi.fn();
   const { secrets } = accessOf({ host: '::1', auth: true, credentials }, warn);
@@ -90,11 +90,11 @@ it('says once that a file was replaced by one that cannot be used', () => {
   expect(warn.mock.calls).toEqual([[expect.stringMatching(/replaced cannot be used.*no profile/)]]);
 });
 
-it('speaks HTTPS to who has one of the keys, and takes new ones without a restart', async () => {
+it('serves HTTPS to clients with a valid key, and reloads keys without a restart', async () => {
   const credentials = write('keys.ini', profile('my.app', 'A', 'first'));
   const access = accessOf({ ...open, ...files, credentials });
   const endpoint = await startedEndpoint(access);
-  // The certificate names a process of a region, not a host.
+  // The certificate is issued to a process of the region, so it does not match the host name.
   const httpsAgent = new Agent({ rejectUnauthorized: false });
   const list = async (secretAccessKey: string): Promise<unknown> => {
     const client = new DynamoDBClient({
@@ -126,7 +126,7 @@ it('speaks HTTPS to who has one of the keys, and takes new ones without a restar
   }
 });
 
-it('takes a secret whole, an empty one for no key, and no id for two keys', () => {
+it('parses secrets that contain comment characters, ignores empty ones, and rejects conflicting key IDs', () => {
   const secretsOf = (text: string) =>
     accessOf({ host: '::1', auth: true, credentials: write('secrets', text) }).secrets!;
   const secrets = ['ab#cd;e # a comment', '"ab#cd"', '', ';none'];

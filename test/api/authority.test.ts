@@ -1,4 +1,6 @@
-/** Keys of clients that the control plane knows, and endpoints that go on without it. */
+/**
+ * Tests client keys served by the control plane, and endpoints that cache them during an outage.
+ */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -73,24 +75,25 @@ async function answer(key: string, operation: string, request: object): Promise<
   return (await ask(endpoint.url, operation, body, signed.headers)).json;
 }
 
-/** Gives the name of the error, or of the first field that was answered. */
+/** Returns the name of the error or, on success, of the response's first field. */
 async function told(key: string, operation: string, request: object): Promise<string> {
   const json = await answer(key, operation, request);
   return String(json['__type'] ?? Object.keys(json)[0]).replace(/.*#/, '');
 }
 
 const denied = 'AccessDeniedException';
+/** The tables do not exist, so an authorized request fails with this error. */
 const passed = 'ResourceNotFoundException';
 const Key = { id: { S: 'a' } };
 
-it('serves nobody before it was told the keys, and then those who have one', async () => {
+it('serves no requests until it has fetched the keys, and then accepts only known keys', async () => {
   expect(await told('A', 'ListTables', {})).toBe('ServiceUnavailableException');
   await asked.ask();
   expect(await told('A', 'ListTables', {})).toBe('TableNames');
   expect(await told('X', 'ListTables', {})).toBe('UnrecognizedClientException');
 });
 
-it('lets a key read and write the tables that it is for', async () => {
+it('restricts a key to the tables that it may read and write', async () => {
   const statement = (text: string) => ({ Statement: text });
   const of = (TableName: string): object => ({ TableName, Key });
   const cases: [string, object, string][] = [
@@ -111,7 +114,7 @@ it('lets a key read and write the tables that it is for', async () => {
     expect([request, await told('S', operation, request)]).toEqual([request, wanted]);
 });
 
-it('goes on without the control plane for half a day, and no longer', async () => {
+it('serves requests for 12 hours without the control plane, and then stops', async () => {
   const TableName = 'shop.stock';
   await answer('A', 'CreateTable', {
     ...{ TableName, BillingMode: 'PAY_PER_REQUEST' },
@@ -139,7 +142,7 @@ it('goes on without the control plane for half a day, and no longer', async () =
   expect(await told('A', 'ListTables', {})).toBe('TableNames');
 });
 
-it('counts the time that its machine slept', async () => {
+it('counts the time that the machine was suspended towards the expiry of cached keys', async () => {
   let wallMs = 0;
   const keys = new AskedKeys({
     ask: async () => [],
@@ -153,7 +156,7 @@ it('counts the time that its machine slept', async () => {
   expect(keys.isBlind).toBe(true);
 });
 
-it('tells no secrets where processes do not prove who they are', async () => {
+it('does not serve secrets without mutual TLS', async () => {
   await expect(fetchPage(region.control, accessPage)).rejects.toThrow();
   const bare = {
     ...region,

@@ -1,4 +1,4 @@
-/** Names of tables as rights have them, and names as anybody may send them. */
+/** Tests how a key's rights, which are patterns of table names, are checked against requests. */
 import { expect, it } from 'vitest';
 import { authorize } from '../../src/api/policy/authorization.ts';
 import { iteratorText } from '../../src/api/stream/shardIterator.ts';
@@ -13,7 +13,7 @@ const isLetIn = (TableName: string, ...read: string[]): boolean => {
   }
 };
 
-it('takes a star for any letters, and every other sign for itself', () => {
+it('treats * as a wildcard and every other character as a literal', () => {
   const cases: [string, string, boolean][] = [
     ['shop', 'shop', true],
     ['shop.a', 'shop', false],
@@ -30,12 +30,12 @@ it('takes a star for any letters, and every other sign for itself', () => {
     expect([table, pattern, isLetIn(table, pattern)]).toEqual([table, pattern, wanted]);
 });
 
-it('is not held up by a name that is far too long', () => {
-  // A search that went back again and again would take longer than a test may.
+it('matches a very long name quickly', () => {
+  // A backtracking matcher would exceed the test's timeout.
   expect(isLetIn(`${'-'.repeat(100_000)}x`, '*-*-y')).toBe(false);
 });
 
-it('looks into each statement of a batch, and at the table of an index', () => {
+it('checks each statement of a batch, and checks an index against its table', () => {
   const asks = (...texts: string[]) => {
     return () => {
       const Statements = texts.map((Statement) => ({ Statement }));
@@ -49,7 +49,7 @@ it('looks into each statement of a batch, and at the table of an index', () => {
   expect(asks(`INSERT INTO prices VALUE {'k': 'a'}`)).toThrow(/prices/);
 });
 
-it('looks at each item of a transaction', () => {
+it('checks each item of a transaction', () => {
   const asks = (operation: string, json: Record<string, unknown>) => () =>
     authorize(operation, json, { read: ['prices'], write: ['carts'] });
   const on = (kind: string, TableName: string): object => ({ [kind]: { TableName } });
@@ -64,7 +64,7 @@ it('looks at each item of a transaction', () => {
   expect(asks('ExecuteTransaction', { TransactStatements })).toThrow(/people/);
 });
 
-it('goes by the table that a request is about, whatever else it names', () => {
+it('checks the table that a request targets, ignoring an unrelated TableName', () => {
   const asks = (operation: string, json: object) => () =>
     authorize(operation, { TableName: 'carts', ...json }, { read: ['carts'], write: [] });
   const streamOf = (table: string): string => `${arnOf(table)}/stream/label`;
@@ -78,7 +78,7 @@ it('goes by the table that a request is about, whatever else it names', () => {
   expect(asks('ListTables', {})).toThrow(/not authorized/);
 });
 
-it('lets a key restore what it may read into what it may write', () => {
+it('allows a restore only from a readable table into a writable one', () => {
   const asks = (operation: string, json: Record<string, unknown>) => () =>
     authorize(operation, json, { read: ['prices'], write: ['carts'] });
   const BackupArn = `${arnOf('prices')}/backup/id`;
@@ -94,7 +94,7 @@ it('lets a key restore what it may read into what it may write', () => {
   expect(asks('DeleteBackup', { BackupArn })).toThrow(/prices/);
 });
 
-it('asks for a right to each bucket beside that to the table', () => {
+it('requires rights to each bucket as well as to the table', () => {
   const rights = { read: ['prices', 's3://in-*'], write: ['s*', 's3://out'] };
   const asks = (operation: string, json: Record<string, unknown>) => () =>
     authorize(operation, json, rights);
@@ -121,7 +121,7 @@ it('asks for a right to each bucket beside that to the table', () => {
   expect(asks('ListExports', {})).toThrow('*');
 });
 
-it('refuses a batch of more tables than a call takes arguments as any other', () => {
+it('denies a batch of 200,000 tables without overflowing the stack', () => {
   const RequestItems = Object.fromEntries(Array.from({ length: 200_000 }, (_, i) => [i, 0]));
   const rights = { read: ['shop'], write: [] };
   expect(() => authorize('BatchGetItem', { RequestItems }, rights)).toThrow(/not authorized/);

@@ -1,9 +1,9 @@
-/** What feeders know of groups that do not answer. */
+/** Tests how index feeders track groups that do not respond. */
 import { expect, it, vi } from 'vitest';
 import { AwayGroups } from '../../src/api/indexes/awayGroups.ts';
 import { Unavailable } from '../../src/services/requests/client.ts';
 
-it('asks no group again that is away, and ends the absence of the one that is back alone', async () => {
+it('fails fast for an unavailable group, and ends only the outage of the group that recovered', async () => {
   const away = new AwayGroups({ groupOf: Number });
   const silent = vi.fn(() => Promise.reject(new Unavailable('no leader')));
   for (const key of ['1', '2', '1'])

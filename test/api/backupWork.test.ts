@@ -1,4 +1,4 @@
-/** The turns of backups at one endpoint, where some never come to an end. */
+/** Tests that an endpoint schedules backups fairly, even if some of them never finish. */
 import { expect, it } from 'vitest';
 import { runArchiveJobs } from '../../src/api/backup/backupWork.ts';
 import { JobQueue } from '../../src/api/jobs/jobQueue.ts';
@@ -16,7 +16,7 @@ const tableOf = (id: string, backups: number) => ({
   }),
 });
 
-it.each(['fail', 'are never archived'])('begins a backup behind twelve that %s', async (how) => {
+it.each(['fail', 'are never archived'])('starts a backup that is queued behind twelve that %s', async (how) => {
   const events = new Events();
   const clocks = { rate: 1, stoodStillUs: 0, setUs: 0 };
   const { clock } = new ProcessLife('here', events, new SeededRandom(1), clocks);
@@ -26,7 +26,7 @@ it.each(['fail', 'are never archived'])('begins a backup behind twelve that %s',
   const claims = new Map<string, string>();
   const write = async (id: string, texts: AsyncGenerator<string>): Promise<never> => {
     begun.push(id);
-    // Places become free one at a time.
+    // Staggers the failures, so that job slots become free one at a time.
     const failsMs = 20_000 + 3_000 * (begun.length % 4);
     await (how === 'fail' ? sleep(clock, failsMs, signal) : texts.next());
     throw new Error('no room');

@@ -1,4 +1,7 @@
-/** Groups of tables whose records, first snapshots or copies are lost: on real nodes in one process, over real files. */
+/**
+ * Tests recovery after a table's groups lose their placement records, initial snapshots or
+ * replicas. The nodes run in this process and use real files.
+ */
 import { execa } from 'execa';
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -44,7 +47,7 @@ async function fill(TableName: string): Promise<void> {
   await Promise.all(Object.keys(all).map(put));
 }
 
-/** Gives the record of its groups. */
+/** Creates and fills a table, and returns its placement record. */
 async function made(TableName: string): Promise<Placement> {
   await region.send('CreateTable', {
     TableName,
@@ -71,7 +74,7 @@ async function scrubbed(group: number, mends = false): Promise<GroupScrub> {
 const untilEqual = (group: number): Promise<void> =>
   expect.poll(async () => (await scrubbed(group)).verdict, { timeout: limitMs }).toBe('equal');
 
-describe('the snapshot that the archive of a child begins with', { timeout: limitMs }, () => {
+describe("the initial snapshot in the archive of a split's child", { timeout: limitMs }, () => {
   async function flip(path: string): Promise<void> {
     const bytes = await readFile(path);
     bytes[40]! ^= 1;
@@ -83,13 +86,13 @@ describe('the snapshot that the archive of a child begins with', { timeout: limi
     ['damaged', 'written', flip, /removed: the region cannot be restored to times before/],
     ['lost', 'idle', rm, /Later times can be restored from a snapshot/],
     ['lost', 'written', rm, /Later times can be restored from a snapshot/],
-  ] as const)('is replaced where it is %s, and the child %s', async (how, use, harm, told) => {
+  ] as const)('is replaced if it is %s and the child is %s', async (how, use, harm, told) => {
     const name = `${how}-${use}`;
     await made(name);
     const { child } = await region.split(name);
     await untilEqual(child);
     if (use === 'written') {
-      // Fewer than the child has: no scrub finds it worth a snapshot.
+      // Writes fewer items than the child has, so that a scrub does not take a new snapshot anyway.
       await region.count(name, 4).end();
       await untilEqual(child);
     }
@@ -107,7 +110,7 @@ describe('the snapshot that the archive of a child begins with', { timeout: limi
     expect(done).toContainEqual(expect.stringMatching(told));
   });
 
-  it('lets the region be restored again then', async () => {
+  it('lets the region be restored once it has been repaired', async () => {
     const groups = [1, ...(await region.placed())];
     await Promise.all(groups.map(untilEqual));
     const [from, data] = [join(folder, 'region'), join(folder, 'restored')];
@@ -120,8 +123,8 @@ describe('the snapshot that the archive of a child begins with', { timeout: limi
   });
 });
 
-describe('a record that a forced recovery has set back', { timeout: limitMs }, () => {
-  /** Until the control plane has made this of it. */
+describe('a placement record that a forced recovery has rolled back', { timeout: limitMs }, () => {
+  /** Rolls the record back, and waits until the control plane has repaired it to match `wanted`. */
   async function setBack(id: string, older: State, wanted: object): Promise<void> {
     await placements.change(id, () => older);
     const look = async (): Promise<unknown> => {
@@ -131,7 +134,7 @@ describe('a record that a forced recovery has set back', { timeout: limitMs }, (
     await expect.poll(look, { timeout: waitMs }).toMatchObject(wanted);
   }
 
-  it('gets the children back that it has lost', async () => {
+  it('regains the children that it lost', async () => {
     const before = await made('children');
     const { child: last } = await region.split('children', 'k');
     const { child: middle } = await region.split('children', 'F');
@@ -142,19 +145,19 @@ describe('a record that a forced recovery has set back', { timeout: limitMs }, (
     expect(await region.scan('children')).toEqual(all);
   });
 
-  it('gets the group back that its table was made with', async () => {
+  it('regains the group that its table was created with', async () => {
     const { id, groups } = await made('first');
     const first = groups[0]!;
     const wanted = { table: 'active', groups: [{ number: first.number, phase: 'made' }] };
     await setBack(id, init(['']), wanted);
-    // The disks that it was reserved on are gone.
+    // The record reserves the group on disks that no longer exist.
     const members = [first.members[0]!, 'n2-gone', 'n3-gone'];
     await setBack(id, { ...init(['']), groups: [{ ...first, members, phase: 'making' }] }, wanted);
     expect(await region.scan('first')).toEqual(all);
   });
 });
 
-it('tells of a group of a table that has no copy left', { timeout: limitMs }, async () => {
+it("reports a table's group that has no replica left", { timeout: limitMs }, async () => {
   const group = (await made('no-copy')).groups[0]!.number;
   await region.dropEverywhere(group);
   const run = async (...args: string[]): Promise<unknown> => {

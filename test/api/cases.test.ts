@@ -1,6 +1,6 @@
 /**
- * What AWS's documentation says, held to the endpoint: a case for each sentence. With DYNAMODB_URL it is
- * held to whoever listens there, and has no tables yet: see docs/triad/differences.md.
+ * Checks the endpoint against AWS's documentation, with one case per statement. Set DYNAMODB_URL to
+ * check another server instead, which must have no tables. See docs/triad/differences.md.
  */
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { answers } from './cases/answers.ts';
@@ -38,11 +38,11 @@ import { vectorIndexes } from './cases/vectorIndexes.ts';
 import { sharedVectors } from './cases/vectorParts.ts';
 import { vectorSearches } from './cases/vectorSearches.ts';
 import { wrongTypes } from './cases/wrongTypes.ts';
-import { ask as askOpenly, askSigned, startedEndpoint } from './startedEndpoint.ts';
+import { ask as sendUnsigned, askSigned, startedEndpoint } from './startedEndpoint.ts';
 import type { StartedEndpoint } from './startedEndpoint.ts';
 
 const other = process.env['DYNAMODB_URL'];
-const ask = other === undefined ? askOpenly : askSigned;
+const ask = other === undefined ? sendUnsigned : askSigned;
 
 let endpoint: Pick<StartedEndpoint, 'url' | 'warned' | 'close'>;
 beforeAll(async () => {
@@ -63,8 +63,8 @@ beforeAll(async () => {
   }
 });
 
-it('holds for dynalite or DynamoDB Local', async ({ skip }) => {
-  skip(other === undefined, 'DYNAMODB_URL names neither: see docs/triad/differences.md');
+it('runs against dynalite or DynamoDB Local', async ({ skip }) => {
+  skip(other === undefined, 'DYNAMODB_URL is not set: see docs/triad/differences.md');
   const { json } = await ask(endpoint.url, 'ListTables', '{}');
   expect(json['TableNames']).toContain('plain');
 });
@@ -75,7 +75,7 @@ afterAll(async () => {
 
 const patience = { timeout: 20_000, interval: 10 };
 
-/** As AWS has its clients do. */
+/** Polls until the table is active, as AWS requires of clients. */
 async function isActive(TableName: string): Promise<void> {
   const status = async (): Promise<unknown> => {
     const { json } = await ask(endpoint.url, 'DescribeTable', JSON.stringify({ TableName }));
@@ -152,5 +152,5 @@ const groups: Readonly<Record<string, readonly Case[]>> = {
   inputs,
 };
 describe.each(Object.entries(groups))('%s', (_, all) => {
-  it.each(all.map((each) => [each.says, each] as const))('%s', (_says, each) => check(each));
+  it.each(all.map((each) => [each.says, each] as const))('%s', (_title, each) => check(each));
 });

@@ -1,4 +1,4 @@
-/** How many items a table has, as `DescribeTable` tells once they were counted. */
+/** Tests the item counts and sizes that `DescribeTable` reports after the periodic count. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { wallMs } from '../../src/world/clock.ts';
 import { ask, startedEndpoint } from './startedEndpoint.ts';
@@ -19,7 +19,7 @@ const send = async (operation: string, request: object) =>
   (await ask(endpoint.url, operation, JSON.stringify({ TableName, ...request }))).json;
 const index = { KeySchema: [{ AttributeName: 'g', KeyType: 'HASH' }] };
 
-it('counts the items of a table and of its indexes, and their bytes', async () => {
+it('counts the items and bytes of a table and its indexes', async () => {
   const table = {
     BillingMode: 'PAY_PER_REQUEST',
     AttributeDefinitions: [
@@ -42,7 +42,7 @@ it('counts the items of a table and of its indexes, and their bytes', async () =
     .poll(() => send('DescribeTable', {}), { timeout: 100_000 })
     .toMatchObject({
       Table: {
-        // The names of attributes count, too.
+        // Attribute names count towards the size.
         ...{ ItemCount: 2, TableSizeBytes: 4 + 2 + 9 + 4 },
         GlobalSecondaryIndexes: [{ ItemCount: 1, IndexSizeBytes: 4 + 2 }],
       },

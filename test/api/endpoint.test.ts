@@ -1,4 +1,4 @@
-/** The door itself: who is let in, and what becomes of what is no request. */
+/** Tests the endpoint's HTTP layer: malformed requests, auxiliary pages and signatures. */
 import { request } from 'node:http';
 import { crc32 } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -21,13 +21,13 @@ describe('an endpoint', () => {
     expect(endpoint.warned).toEqual([]);
   });
 
-  it('tells the checksum of what it answers', async () => {
+  it('sends the CRC32 of its response', async () => {
     const { status, headers, bytes } = await ask(endpoint.url, 'ListTables', '{}');
     expect([status, headers.get('x-amz-crc32')]).toEqual([200, String(crc32(bytes))]);
     expect(headers.get('content-type')).toBe('application/x-amz-json-1.0');
   });
 
-  it('names itself to a client that looks for endpoints', async () => {
+  it('returns its own address from DescribeEndpoints', async () => {
     const { Endpoints } = await officialClient(endpoint.url).describeEndpoints();
     expect(Endpoints).toEqual([
       { Address: new URL(endpoint.url).host, CachePeriodInMinutes: 1_440 },
@@ -36,21 +36,21 @@ describe('an endpoint', () => {
 
   const deep = `{"TableName":"abc","Item":{"k":${'{"L":['.repeat(100_000)}`;
   it.each([
-    ['no JSON', 'ListTables', '{"a":', 'SerializationException'],
-    ['nothing', 'ListTables', '', 'SerializationException'],
+    ['invalid JSON', 'ListTables', '{"a":', 'SerializationException'],
+    ['an empty body', 'ListTables', '', 'SerializationException'],
     ['a list', 'ListTables', '[]', 'SerializationException'],
-    ['a number for a text', 'DescribeTable', '{"TableName":1}', 'SerializationException'],
-    ['half of a character', 'DescribeTable', '{"TableName":"\\ud800"}', 'SerializationException'],
-    ['JSON that never ends', 'PutItem', deep, 'SerializationException'],
+    ['a number instead of a string', 'DescribeTable', '{"TableName":1}', 'SerializationException'],
+    ['an unpaired surrogate', 'DescribeTable', '{"TableName":"\\ud800"}', 'SerializationException'],
+    ['unterminated JSON', 'PutItem', deep, 'SerializationException'],
     [
-      'lists in one another without end',
+      'excessively nested lists',
       'PutItem',
       `${deep}${']}'.repeat(100_000)}}}`,
       'ValidationException',
     ],
-    ['an operation that is not there', 'constructor', '{}', 'UnknownOperationException'],
-    ['no name of a table', 'DescribeTable', '{}', 'ValidationException'],
-  ])('refuses %s by its name', async (_, operation, body, name) => {
+    ['an unknown operation', 'constructor', '{}', 'UnknownOperationException'],
+    ['a missing table name', 'DescribeTable', '{}', 'ValidationException'],
+  ])('rejects %s with the right error type', async (_, operation, body, name) => {
     const { status, json } = await ask(endpoint.url, operation, body);
     expect([status, nameOf(json)]).toEqual([400, name]);
   });
@@ -61,14 +61,14 @@ describe('an endpoint', () => {
     ['PUT', json, 404, unknown],
     ['POST', { 'content-type': 'text/plain' }, 404, unknown],
     ['POST', json, 400, '{"__type":"com.amazon.coral.service#UnknownOperationException"}'],
-  ])('knows no request: %s with %j', async (method, headers, status, text) => {
+  ])('responds to an unknown operation: %s with %j', async (method, headers, status, text) => {
     const response = await fetch(endpoint.url, { method, headers, body: '{}' });
     expect([response.status, await response.text()]).toEqual([status, text]);
     expect(response.headers.get('x-amz-crc32')).toBe(String(crc32(text)));
     expect(response.headers.get('x-amzn-requestid')).toMatch(/^[A-Z0-9]{52}$/);
   });
 
-  it('has the operations of streams under the name of their own service', async () => {
+  it('serves stream operations only under the DynamoDBStreams service name', async () => {
     const status = async (service: string): Promise<number> => {
       const headers = { ...json, 'x-amz-target': `${service}_20120810.ListStreams` };
       return (await ask(endpoint.url, 'ListStreams', '{}', headers)).status;
@@ -76,19 +76,19 @@ describe('an endpoint', () => {
     expect(await Promise.all(['DynamoDB', 'DynamoDBStreams'].map(status))).toEqual([400, 200]);
   });
 
-  it('answers with no body where AWS has none', async () => {
+  it('responds with an empty body where AWS does', async () => {
     const KeySchema = [{ AttributeName: 'k', KeyType: 'HASH' }];
     const AttributeDefinitions = [{ AttributeName: 'k', AttributeType: 'S' }];
     const table = { TableName: 'tagged', BillingMode: 'PAY_PER_REQUEST', KeySchema };
-    const asked = JSON.stringify({ ...table, AttributeDefinitions });
-    const made = (await ask(endpoint.url, 'CreateTable', asked)).json['TableDescription'];
-    const { TableArn: ResourceArn } = made as { readonly TableArn: string };
+    const createBody = JSON.stringify({ ...table, AttributeDefinitions });
+    const created = (await ask(endpoint.url, 'CreateTable', createBody)).json['TableDescription'];
+    const { TableArn: ResourceArn } = created as { readonly TableArn: string };
     const tag = JSON.stringify({ ResourceArn, Tags: [{ Key: 'a', Value: 'b' }] });
     const { status, bytes, headers } = await ask(endpoint.url, 'TagResource', tag);
     expect([status, bytes.length, headers.get('x-amz-crc32')]).toEqual([200, 0, '0']);
   });
 
-  it('reads the body before it asks what to do with it', async () => {
+  it('reports malformed JSON before a missing operation', async () => {
     const response = await fetch(endpoint.url, { method: 'POST', headers: json, body: '{' });
     expect([response.status, await response.json()]).toEqual([
       400,
@@ -96,20 +96,20 @@ describe('an endpoint', () => {
     ]);
   });
 
-  it('says that it is well, and lets scripts of pages ask', async () => {
+  it('answers health checks and CORS preflight requests', async () => {
     const { host } = new URL(endpoint.url);
     expect(await (await fetch(endpoint.url)).text()).toBe(`healthy: ${host} `);
-    const asked = await fetch(endpoint.url, {
+    const preflight = await fetch(endpoint.url, {
       method: 'OPTIONS',
       headers: { origin: 'http://page', 'access-control-request-headers': 'x-amz-target' },
     });
-    expect([asked.status, asked.headers.get('access-control-allow-headers')]).toEqual([
+    expect([preflight.status, preflight.headers.get('access-control-allow-headers')]).toEqual([
       200,
       'x-amz-target',
     ]);
   });
 
-  it('serves metrics, and no page that it does not have', async () => {
+  it('serves metrics and probes, and 404 for other pages', async () => {
     await ask(endpoint.url, 'DescribeTable', '{"TableName":"secret-name"}');
     const metrics = await (await fetch(`${endpoint.url}metrics`)).text();
     expect(metrics.split('\n')).toEqual(
@@ -124,7 +124,7 @@ describe('an endpoint', () => {
     expect(await Promise.all(statuses)).toEqual([200, 200, 200, 404, 404]);
   });
 
-  it('reads no more of a body than it takes, and goes on', async () => {
+  it('rejects an oversized body before it ends, and continues to serve requests', async () => {
     const status = await new Promise((done, failed) => {
       const headers = {
         'x-amz-target': 'DynamoDB_20120810.ListTables',
@@ -142,7 +142,7 @@ describe('an endpoint', () => {
   });
 });
 
-describe('a signature', () => {
+describe('the signature check', () => {
   const nowMs = Date.UTC(2026, 0, 2, 3, 4, 5);
   const body = Buffer.from('{"TableName":"music"}');
   const signatures = new Signatures(new Map([['local', 'secret']]));
@@ -176,12 +176,12 @@ describe('a signature', () => {
     ['/', getItem],
     ['/tables/of%20mine (1)/', getItem],
     ['/', { ...getItem, 'x-amz-meta-note': '  two   spaces ' }],
-  ])('lets in who has the key, at %s with %o', async (path, headers) => {
+  ])('accepts a valid signature for path %s with %o', async (path, headers) => {
     const request = await signed('local', 'secret', nowMs, headers, path);
     expect(() => signatures.check(request)).not.toThrow();
   });
 
-  it('lets in nobody by the key of another secret, or of yesterday', async () => {
+  it('does not reuse a cached signing key for another secret or another day', async () => {
     const secrets = new Map([['local', 'secret']]);
     const changing = new Signatures(secrets);
     const [before, yesterday] = [
@@ -203,7 +203,7 @@ describe('a signature', () => {
       'security token included in the request is invalid',
     ],
     ['an old signature', () => signed('local', 'secret', nowMs - 400_000), 'Signature expired'],
-    ['one of tomorrow', () => signed('local', 'secret', nowMs + 400_000), 'not yet current'],
+    ['a signature from the future', () => signed('local', 'secret', nowMs + 400_000), 'not yet current'],
     [
       'another body',
       async () => ({ ...(await signed('local', 'secret')), body: Buffer.from('{}') }),
@@ -236,9 +236,9 @@ describe('a signature', () => {
       },
       'does not match',
     ],
-    ['none', async () => ({ ...(await signed('local', 'secret')), headers: {} }), 'is missing'],
+    ['a missing signature', async () => ({ ...(await signed('local', 'secret')), headers: {} }), 'is missing'],
     [
-      'half of one',
+      'an incomplete signature',
       async () => {
         const request = await signed('local', 'secret');
         const authorization =
@@ -247,8 +247,8 @@ describe('a signature', () => {
       },
       "requires 'SignedHeaders' parameter",
     ],
-  ])('keeps out %s', async (_, made, why) => {
-    const request = await made();
+  ])('rejects %s', async (_, makeRequest, why) => {
+    const request = await makeRequest();
     expect(() => signatures.check(request)).toThrow(why);
   });
 });

@@ -1,4 +1,4 @@
-/** Items whose time to live is over, in a region with two endpoints that both look for them. */
+/** Tests time-to-live expiry in a region where two endpoints both scan for expired items. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { removalOf } from '../../src/api/maintenance/expiry.ts';
 import { outcomeOf } from '../../src/item/change.ts';
@@ -33,7 +33,7 @@ async function left(): Promise<readonly string[]> {
   return (Items as { k: { S: string } }[]).map(({ k }) => k.S).sort();
 }
 
-it('deletes them, and nothing else', async () => {
+it('deletes expired items and no others', async () => {
   await send('CreateTable', {
     BillingMode: 'PAY_PER_REQUEST',
     AttributeDefinitions: [{ AttributeName: 'k', AttributeType: 'S' }],
@@ -54,7 +54,7 @@ it('deletes them, and nothing else', async () => {
   await expect.poll(left, { timeout: 100_000 }).toEqual(staying);
 }, 220_000);
 
-it('leaves an item that was renewed after it was read', () => {
+it('does not delete an item that was renewed after it was read', () => {
   const item = (until: string) => new Map([['until', { type: 'N', value: until }]] as const);
   const removal = removalOf('until', nowMs());
   expect(outcomeOf(removal, item(seconds(-1)))).toEqual({ kind: 'changed', item: undefined });

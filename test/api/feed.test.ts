@@ -1,6 +1,6 @@
 /**
- * Global indexes after crashes of those who feed them, and groups that did not answer: in every order of their steps, with writes that
- * arrive when their feeder is long gone, an index comes to what its table has.
+ * Tests that a global index converges to its table under any interleaving, although feeders crash,
+ * groups fail to respond, and writes arrive long after their feeder is gone.
  */
 import { fc, it } from '@fast-check/vitest';
 import { expect } from 'vitest';
@@ -29,12 +29,12 @@ const table: Table = {
 
 class Crash extends Error {}
 
-/** The groups of a region, each a map: what is asked takes effect when the scheduler says so. */
+/** A fake region with one map per group. The scheduler decides when each request takes effect. */
 class Region {
   readonly #items = Array.from({ length: groups }, () => new Map<string, string>());
   readonly #slots = Array.from({ length: groups }, () => 0);
   readonly #turn: () => Promise<unknown>;
-  /** Sent by feeders that have crashed since. */
+  /** Delayed writes, whose feeders have crashed or given up on them. */
   readonly late: (() => void)[] = [];
 
   constructor(turn: () => Promise<unknown>) {
@@ -59,7 +59,10 @@ class Region {
     return { isDone: true, seen };
   }
 
-  /** As one feeder sees it, until it crashes: after so many requests. Those with `lost` to follow get no answer. */
+  /**
+   * A client for one feeder, which crashes after `requests` requests. A request gets no response if
+   * the number of requests remaining after it is in `lost`.
+   */
   for(requests: number, lost: readonly number[] = []) {
     let left = requests;
     const ask = async <T>(take: () => T, isWrite = false): Promise<T> => {
@@ -89,7 +92,7 @@ class Region {
     };
   }
 
-  /** The entries of the index, and those that the table's items should have. */
+  /** Returns the index's actual entries, and the entries that the table's items require. */
   entries(): readonly [readonly string[], readonly string[]] {
     const all = this.#items.flatMap((items) => [...items]);
     const of = (id: string) => all.filter(([key]) => key.startsWith(`\0${id}`));
@@ -121,7 +124,7 @@ it.prop(
     fc.array(fc.nat(30), { maxLength: 4 }),
   ],
   { numRuns: 150 },
-)('lose nothing, and keep nothing stale', async (scheduler, writes, crashes, lost) => {
+)('the index ends up with no missing or stale entries', async (scheduler, writes, crashes, lost) => {
   const region = new Region(() => scheduler.schedule(Promise.resolve()));
   const writer = async (): Promise<void> => {
     for (const { k, g, n, isDeleted } of writes) {

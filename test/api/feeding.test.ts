@@ -1,9 +1,9 @@
-/** Which groups are fed from, whatever becomes of the region meanwhile. */
+/** Tests how index feeders are started and stopped. */
 import { expect, it, vi } from 'vitest';
 import { runIndexPropagation } from '../../src/api/indexes/feeding.ts';
 import { stubContext } from './stubContext.ts';
 
-it('keeps its feeders where the tables could not be read, and leaves none behind', async () => {
+it('keeps its feeders running if the tables cannot be read, and stops them all on shutdown', async () => {
   const table = { status: 'ACTIVE', global: [], parts: [{ from: '', group: 1 }] };
   const feeders: AbortSignal[] = [];
   const failures: unknown[] = [];

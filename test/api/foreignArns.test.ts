@@ -1,4 +1,4 @@
-/** ARNs that name a table of this region's names in another account, or in another region. */
+/** Tests ARNs that have a local table's name but another account or region. */
 import { DynamoDB } from '@aws-sdk/client-dynamodb';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { clientConfig, plainTable } from './officialClient.ts';
@@ -30,7 +30,7 @@ const requests: Readonly<Record<string, (arn: string) => Promise<unknown>>> = {
   ListTagsOfResource: (ResourceArn) => db.listTagsOfResource({ ResourceArn }),
 };
 
-it.each(Object.entries(requests))('%s is refused for both', async (operation, send) => {
+it.each(Object.entries(requests))('%s rejects the ARN of another region or account', async (operation, send) => {
   const [far, others] = [arnIn('us-east-2'), arnIn('eu-west-1', '123456789012')];
   await expect(send(far)).rejects.toMatchObject({
     name: 'ValidationException',
@@ -42,8 +42,8 @@ it.each(Object.entries(requests))('%s is refused for both', async (operation, se
   });
 });
 
-it('takes the region that tables are described with, and the one that a client signs for', async () => {
-  // What an item or a tag says is no name of a table.
+it('accepts ARNs with either the configured region or the signing region', async () => {
+  // ARNs inside items and tags are data, and must not be checked as table names.
   const Item = { ...Key, TableArn: { S: arnIn('us-east-2') } };
   const Tags = [{ Key: 'source', Value: arnIn('us-east-2') }];
   await db.putItem({ TableName: arnIn('local'), Item });

@@ -1,6 +1,7 @@
 /**
- * Requests that nobody would write: made of the parameters of each operation, with values that are right,
- * almost right, or of another kind. What must hold: each is answered by the rules, and harms nobody.
+ * Fuzzes every operation with requests generated from its input schema, whose values are valid,
+ * almost valid or of the wrong type. Each request must succeed or get a client error, and must
+ * cause no internal error.
  *
  * The long tier (BISIM_LONG=1) sends 10,000 requests per operation (15 CPU minutes).
  */
@@ -114,7 +115,7 @@ const tables = fc.constantFrom(
   'constructor',
 );
 
-/** Of parameters that are texts, by what they are called. */
+/** Generates plausible values for a string parameter, based on its name. */
 function textOf(called: string): fc.Arbitrary<string> {
   if (called.endsWith('Expression')) return expression;
   if (called === 'Statement') return statement;
@@ -123,7 +124,7 @@ function textOf(called: string): fc.Arbitrary<string> {
   return called === 'TableName' || called === 'RequestItems' ? tables : name;
 }
 
-/** `isWrong`: some of it is. */
+/** Generates values of a shape. If `isWrong` is set, some parts are invalid. */
 function of(shape: Shape, called: string, isWrong: boolean): fc.Arbitrary<unknown> {
   const right = (): fc.Arbitrary<unknown> => {
     const inner = (inside: Shape): fc.Arbitrary<unknown> => of(inside, called, isWrong);
@@ -151,12 +152,12 @@ function of(shape: Shape, called: string, isWrong: boolean): fc.Arbitrary<unknow
   return fc.oneof({ weight: 20, arbitrary: right() }, { weight: 1, arbitrary: fc.jsonValue() });
 }
 
-/** Few of the parameters that need not be there: most of them keep others out. */
+/** Includes few optional parameters, because most of them exclude others. */
 function structureOf({ name: called, members }: Structure, isWrong: boolean): fc.Arbitrary<object> {
   const all = [...members.values()];
   const needed = all.filter(({ isNeeded }) => isNeeded);
   const others = all.filter(({ isNeeded }) => !isNeeded);
-  // Of the parts of a write it has one.
+  // A write request has exactly one of its members.
   const one = { minLength: 1, maxLength: 1 };
   const some = ['WriteRequest', 'TransactWriteItem'].includes(called)
     ? one
@@ -184,7 +185,7 @@ describe('an endpoint', () => {
     await endpoint.close();
   });
 
-  /** `fetch` would take longer than the endpoint does. */
+  /** Reuses one connection, because `fetch` would take longer than the endpoint itself. */
   async function answerTo(operation: string, request: object): Promise<[number, string]> {
     const sent = { headers: headersFor(operation), body: JSON.stringify(request) };
     const { statusCode, body } = await connection.request({ method: 'POST', path: '/', ...sent });
@@ -192,18 +193,20 @@ describe('an endpoint', () => {
     return [statusCode, json.__type ?? ''];
   }
 
-  /** One that stays away would answer nothing else. */
+  /**
+   * Recreates a deleted table. Otherwise all later requests would only report that it is missing.
+   */
   async function makeAgain({ TableName }: { readonly TableName?: unknown }): Promise<void> {
     const table = shared.find((each) => 'TableName' in each && each.TableName === TableName);
     if (table !== undefined) expect(await answerTo('CreateTable', table)).toEqual([200, '']);
   }
 
-  // The last one: the others are to find the tables, and what was written to them.
+  // DeleteTable runs last, so that the other operations find the tables and their items.
   const isLast = ([operation]: readonly [string, Structure]): number =>
     Number(operation === 'DeleteTable');
   const operations = [...inputs].sort((a, b) => isLast(a) - isLast(b));
   it.each(operations)(
-    'answers whatever %s is asked',
+    'handles any %s request without an internal error',
     async (operation, input) => {
       const any = fc.oneof(structureOf(input, false), structureOf(input, true));
       const requests = fc.asyncProperty(any, async (request) => {

@@ -1,4 +1,4 @@
-/** Global secondary indexes, which follow their tables: what they come to, whoever feeds them. */
+/** Tests that global secondary indexes converge to their tables, whichever endpoint feeds them. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { ask, startedEndpoint } from './startedEndpoint.ts';
@@ -38,7 +38,7 @@ const query = (g: string, more: object = {}): Promise<Json> =>
     ...more,
   });
 
-/** Once all marks are gone, as the endpoint tells. */
+/** Waits until the endpoint reports no index lag three times in a row. */
 async function rest(): Promise<void> {
   const lag = async (): Promise<unknown> =>
     ((await (await fetch(`${endpoint.url}health`)).json()) as Json)['indexLagMs'];
@@ -54,7 +54,7 @@ afterAll(async () => {
   expect(endpoint.warned).toEqual([]);
 });
 
-it('follow puts, updates and deletions, in the order of their sort keys', async () => {
+it('an index reflects puts, updates and deletes, in sort key order', async () => {
   const items = [
     { g: { S: 'x' }, n: { N: '2' }, a: { S: 'a' } },
     { g: { S: 'x' }, n: { N: '-1' } },
@@ -86,7 +86,7 @@ it('follow puts, updates and deletions, in the order of their sort keys', async 
   ]);
 });
 
-it('consume capacity of their own', async () => {
+it('an index consumes its own capacity', async () => {
   const written = await call('PutItem', {
     ...{ TableName: 'global', ReturnConsumedCapacity: 'INDEXES' },
     Item: { k: { S: 'c' }, n: { N: '1' } },
@@ -112,7 +112,7 @@ it('consume capacity of their own', async () => {
   await call('DeleteItem', { TableName: 'global', Key: { k: { S: 'c' } } });
 });
 
-it('give no attribute that they do not have', async () => {
+it('an index rejects a projection of attributes that it does not have', async () => {
   const asked = { IndexName: 'by-n', ProjectionExpression: 'k, a' };
   expect(await call('Scan', { TableName: 'global', ...asked })).toMatchObject({
     message:
@@ -120,14 +120,14 @@ it('give no attribute that they do not have', async () => {
   });
 });
 
-it('are read eventually alone', async () => {
+it('an index rejects consistent reads', async () => {
   expect(await query('x', { ConsistentRead: true })).toMatchObject({
     message: 'Consistent reads are not supported on global secondary indexes',
   });
 });
 
 it(
-  'are as their table at rest, with two endpoints that feed them',
+  'an index converges to its table while two endpoints feed it',
   { timeout: 60_000 },
   async () => {
     const other = await endpoint.another();

@@ -1,4 +1,4 @@
-/** Global tables through the official client, with three regions that speak HTTP. */
+/** Tests global tables through the official client, with three regions connected over HTTP. */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -33,7 +33,7 @@ beforeAll(async () => {
     started.push(await startedEndpoint({ regions }));
     config.current.regions[regions.own] = [started.at(-1)!.url];
   }
-  // On a machine that is slow enough, a region is taken for away.
+  // The clients retry, because on a slow machine a region can appear to be unavailable.
   [east, west, north] = started.map(
     ({ url }) => new DynamoDB({ ...clientConfig(url), maxAttempts: 8 }),
   ) as [DynamoDB, DynamoDB, DynamoDB];
@@ -69,8 +69,9 @@ async function untilActive(TableName: string, ...clients: DynamoDB[]): Promise<v
 }
 
 /**
- * For a request that cannot be done twice. Where a region was taken for away the client sends it again, and may
- * meet what its first try has done, or has not yet taken back. Undefined: the answer to that try was lost.
+ * Sends a request that is not idempotent. If a region appeared unavailable, the client retries, and
+ * the retry can fail because the first attempt succeeded or has not been rolled back yet. Returns
+ * undefined if the first attempt succeeded but its response was lost.
  */
 function doneOnce<T>(
   send: () => Promise<T>,
@@ -82,7 +83,9 @@ function doneOnce<T>(
   });
 }
 
-/** Of the table in the east. `regions`: those that have a replica afterwards. */
+/**
+ * Updates the table in the east. `regions` are the other regions that have a replica afterwards.
+ */
 const changeReplicas = (request: UpdateTableInput, ...regions: string[]) =>
   doneOnce(
     () => east.updateTable(request),
@@ -109,7 +112,7 @@ async function recordsIn(url: string, StreamArn: string | undefined): Promise<re
 }
 
 it.concurrent(
-  'gives a replica the items, indexes, stream and settings of its table, and deletes it',
+  'copies the items, indexes, stream and settings of a table to a replica, and deletes the replica',
   async () => {
     const TableName = 'music';
     const ProvisionedThroughput = { ReadCapacityUnits: 5, WriteCapacityUnits: 6 };
@@ -209,7 +212,7 @@ it.concurrent(
   },
 );
 
-it.concurrent('leaves a replica that is disassociated as a table of its own', async () => {
+it.concurrent('turns a disassociated replica into an independent table', async () => {
   const TableName = 'parted';
   await east.createTable(plainTable(TableName));
   await changeReplicas({ TableName, ReplicaUpdates: creating('north') }, 'north');
@@ -229,7 +232,7 @@ it.concurrent('leaves a replica that is disassociated as a table of its own', as
 });
 
 it.concurrent(
-  'shows a strong write in every region at once, and refuses what AWS refuses',
+  'makes a strongly consistent write visible in every region at once, and rejects what AWS rejects',
   async () => {
     const TableName = 'strong';
     const strong = { TableName, MultiRegionConsistency: 'STRONG' } as const;
@@ -268,7 +271,7 @@ it.concurrent(
   },
 );
 
-it.concurrent('joins empty tables by the operations of 2017', async () => {
+it.concurrent('joins empty tables with the legacy (2017) operations', async () => {
   const [TableName, GlobalTableName] = ['older', 'older'];
   const ReplicationGroup = [{ RegionName: 'east' }, { RegionName: 'west' }];
   const create = () => east.createGlobalTable({ GlobalTableName, ReplicationGroup });
@@ -316,7 +319,7 @@ it.concurrent('joins empty tables by the operations of 2017', async () => {
   );
 });
 
-it('takes no call that is unsigned, signed with another secret, old, or for another region', async () => {
+it('rejects an inter-region call that is unsigned, wrongly signed, expired or misaddressed', async () => {
   const call = JSON.stringify({ is: 'look', table: 'none', asked: {} });
   const url = started[0]!.url;
   expect(await wires[1]!.call('east', call)).toBe('{"is":"answer","answer":null}');
@@ -337,7 +340,7 @@ it('takes no call that is unsigned, signed with another secret, old, or for anot
   }
 });
 
-it('calls the next endpoint of a region where one tells of its own trouble', async () => {
+it('fails over to the next endpoint of a region after one returns a server error', async () => {
   const reply: Reply = { is: 'error', status: 503, body: { message: 'no node answers' } };
   const troubled = createServer((_, response) => response.end(JSON.stringify(reply)));
   await once(troubled.listen(0, '127.0.0.1'), 'listening');

@@ -28,7 +28,7 @@ const health = 'GET /health HTTP/1.1\r\nHost: here\r\n\r\n';
 const tables = '{"TableNames":[]}';
 const healthy = '{"node":"endpoint","healthy":true,"reasons":[],"indexLagMs":0,';
 
-/** Sends each part once the answers to those before are there, and gives the bodies of all. */
+/** Sends each part after the responses to earlier parts arrive. Returns all statuses and bodies. */
 function bodiesOf(parts: readonly (readonly [bytes: string, answers: number])[]): Promise<string> {
   const { hostname, port } = new URL(endpoint.url);
   const socket = connect(Number(port), hostname);
@@ -66,9 +66,9 @@ it.each([
     ],
     [tables, tables],
   ],
-  ['both at once', [[whole + whole, 2]], [tables, tables]],
+  ['in a single write', [[whole + whole, 2]], [tables, tables]],
   [
-    'the second before the first is answered',
+    'before the previous one is answered',
     [
       [whole, 0],
       [whole, 2],
@@ -85,7 +85,7 @@ it.each([
     [tables, tables],
   ],
   [
-    'a body by itself',
+    'with the body in a separate write',
     [
       [whole.slice(0, -2), 0],
       ['{}', 1],
@@ -94,7 +94,7 @@ it.each([
     [tables, tables],
   ],
   [
-    'in chunks after one that was whole',
+    'chunked, between unchunked ones',
     [
       [whole, 1],
       [chunked, 1],
@@ -102,11 +102,11 @@ it.each([
     ],
     [tables, tables, tables],
   ],
-] as const)('answers requests that come %s', async (_, parts, bodies) => {
+] as const)('responds to requests that arrive %s', async (_, parts, bodies) => {
   expect(await bodiesOf(parts)).toBe(bodies.map((body) => `200 ${body}`).join(''));
 });
 
-it('answers what is no request of a client on the same connection', async () => {
+it('serves a health check between API requests on the same connection', async () => {
   const told = await bodiesOf([
     [whole, 1],
     [health, 1],

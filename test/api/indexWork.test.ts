@@ -1,4 +1,4 @@
-/** Global indexes that come to a table, and go, while two endpoints write to it. */
+/** Tests creating and deleting global indexes while two endpoints write to the table. */
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { beginning } from '../../src/api/indexes/indexWork.ts';
 import { deleteTable } from '../../src/api/operation/deleteTable.ts';
@@ -19,13 +19,13 @@ const tableWith = (phase: 'made' | 'filling' | 'gone'): Table => ({
   global: [{ name: 'by-k', id: 'i', projection: 'ALL', ...keys, work: beginning(phase, 0) }],
 });
 
-it('are not read before they are whole', () => {
+it('an index cannot be read until its backfill is complete', () => {
   expect(() => new Source(tableWith('filling'), 'by-k', 'Scan')).toThrow(
     'Cannot read from backfilling global secondary index: by-k',
   );
 });
 
-it('keep their table from being deleted while they are made', async () => {
+it('a table cannot be deleted while an index is being created', async () => {
   const deleted = async (phase: 'made' | 'filling' | 'gone', nowMs: number): Promise<unknown> => {
     const tables = {
       update: (_: string, change: (table: Table) => Table) =>
@@ -43,12 +43,12 @@ it('keep their table from being deleted while they are made', async () => {
   await expect(deleted('made', 1_000)).rejects.toThrow(refused);
   await expect(deleted('filling', 59_999)).rejects.toThrow(refused);
   expect(await deleted('gone', 1_000)).toBe('DELETING');
-  // Nobody goes on with it.
+  // The index creation has stalled, so it no longer blocks the deletion.
   expect(await deleted('filling', 60_000)).toBe('DELETING');
   expect(await deleted('filling', -60_000)).toBe('DELETING');
 });
 
-it('are not described of a table that is being deleted, nor are local ones, but in a backup of it', async () => {
+it('the indexes of a table that is being deleted are hidden from DescribeTable, but not from backups', async () => {
   const local = [{ name: 'by-n', id: 'l', projection: 'ALL', ...keys }] as const;
   const table: Table = { ...tableWith('gone'), local, status: 'DELETING' };
   const tables = { find: () => Promise.resolve(table) };
@@ -114,7 +114,7 @@ beforeAll(async () => {
     AttributeDefinitions: [{ AttributeName: 'k', AttributeType: 'S' }],
     KeySchema: [{ AttributeName: 'k', KeyType: 'HASH' }],
   };
-  // A region that has just begun may say that it is not there yet.
+  // A region that has just started may still report that it is unavailable.
   const isMade = async (): Promise<void> =>
     expect(await send('CreateTable', table)).toHaveProperty('TableDescription');
   await vi.waitFor(isMade, { timeout: 60_000 });
@@ -131,7 +131,7 @@ afterAll(async () => {
   expect(endpoint.warned).toEqual([]);
 });
 
-it('have all items that can have an entry, and none that was overwritten meanwhile', async () => {
+it('a backfilled index has every indexable item, and no stale entries', async () => {
   let isOver = false;
   let written = 0;
   const write = async (url: string, from: number): Promise<void> => {
@@ -145,7 +145,7 @@ it('have all items that can have an entry, and none that was overwritten meanwhi
       written += 1;
     }
   };
-  // The other endpoint takes the table for what it was for a while.
+  // The other endpoint continues to use its cached table definition for a while.
   const writers = [write(endpoint.url, 0), write(other, 1)];
   await expect.poll(() => written, { timeout: 30_000 }).toBeGreaterThan(20);
   expect(await send('UpdateTable', make)).not.toHaveProperty('__type');
@@ -161,7 +161,7 @@ it('have all items that can have an entry, and none that was overwritten meanwhi
   });
 }, 120_000);
 
-it('go, and their name is free again', async () => {
+it('a deleted index disappears, and its name can be reused', async () => {
   const gone = { GlobalSecondaryIndexUpdates: [{ Delete: { IndexName: 'by-g' } }] };
   expect(await send('UpdateTable', gone)).not.toHaveProperty('__type');
   await expect.poll(indexes, { timeout: 60_000 }).toBeUndefined();

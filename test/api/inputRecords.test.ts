@@ -1,4 +1,4 @@
-/** Files that are to be loaded, as anybody may write them. */
+/** Tests the parsing of import files, including malformed ones. */
 import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import fc from 'fast-check';
@@ -25,7 +25,7 @@ function* endless(piece: Buffer): Generator<Buffer> {
   for (;;) yield piece;
 }
 
-it('reads lines wherever the pieces of their file end', async () => {
+it('reads lines regardless of chunk boundaries', async () => {
   expect(await recordsOf(byBytes('\ufeff{"a":"é"}\r\n\n[\n{"b":1}'), json)).toEqual([
     [1, { a: 'é' }],
     [3, 'it is not a JSON object'],
@@ -33,7 +33,7 @@ it('reads lines wherever the pieces of their file end', async () => {
   ]);
 });
 
-it('reads CSV with quotes, gives keys their types, and leaves out what is empty', async () => {
+it('reads quoted CSV, gives key attributes their types, and omits empty values', async () => {
   const text = '\ufeff"k",__proto__\r\n1,"a,""b""\nc"\n2,\n3\n4,"open';
   expect(await recordsOf(byBytes(text), csv)).toEqual([
     [2, { Item: { k: { N: '1' }, ['__proto__']: { S: 'a,"b"\nc' } } }],
@@ -69,7 +69,7 @@ it.each([
   ['2,"27" screen', saying('not closed')],
   ['2,Caf\xe9', saying('not valid UTF-8')],
   ['2,a,b', 'it has 3 columns, but the header has 2'],
-])('loses no other row to %j', async (odd, result) => {
+])('still reads the other rows around %j', async (odd, result) => {
   const bytes = Buffer.from(`k,v\n1,"a\r\nb"\n${odd}\n3,c\n4,"d"\n`, 'latin1');
   expect(await recordsOf([bytes], csv)).toEqual([
     [2, row(1, 'a\r\nb')],
@@ -85,12 +85,12 @@ it.each([
   ['k,v,v\n1,a,b', 'the column "v" twice'],
   ['k;v\n1;a', 'set Delimiter to ";"'],
   ['PK\x03\x04', 'ZIP archive'],
-])('names what is wrong with the header of %j', async (text, fault) => {
+])('explains what is wrong with the header of %j', async (text, fault) => {
   const format = { ...csv, csv: { delimiter: ',', header: undefined } };
   expect(await recordsOf([Buffer.from(text)], format)).toEqual([[1, saying(fault)]]);
 });
 
-it('gives up a file in which every line opens a quote', async () => {
+it('gives up on a file in which every line opens a quote', async () => {
   const text = `k,v\n${`${'a'.repeat(1_000)}","b\n`.repeat(3_000)}`;
   expect((await recordsOf([Buffer.from(text)], csv)).at(-1)).toContainEqual(saying('too many'));
 });
@@ -114,14 +114,14 @@ it.each([
   ['x', json],
   [' \n'.padStart(100), json],
   [',', csv],
-])('gives up a file that unpacks to %j without end', async (letter, format) => {
+])('gives up on a file that decompresses to an endless run of %j', async (letter, format) => {
   const packed = gzipSync(Buffer.alloc(1 << 20, letter));
   expect(await recordsOf(endless(packed), { ...format, isGzip: true })).toEqual([
     [1, saying('ends within')],
   ]);
 });
 
-it('tells of a file that is not packed, cut short, or no UTF-8', async () => {
+it('reports a file that is not gzipped, is truncated, or is unexpectedly gzipped', async () => {
   const packed = gzipSync('{"a":1}\n');
   const last = async (bytes: Buffer, isGzip: boolean) =>
     (await recordsOf([bytes], { isGzip })).flat().at(-1);
@@ -130,7 +130,7 @@ it('tells of a file that is not packed, cut short, or no UTF-8', async () => {
   expect(await last(packed, false)).toContain('set InputCompressionType to GZIP');
 });
 
-it('does not take a store that fails for a file that is broken', async () => {
+it('does not mistake a storage failure for a corrupt file', async () => {
   function* failing(): Generator<Buffer> {
     yield gzipSync('{}\n').subarray(0, 12);
     throw new Error('socket hang up');

@@ -1,4 +1,4 @@
-/** The keys that an operator is told of are those that clients have asked for, at whichever endpoint. */
+/** Tests that Contributor Insights reports the keys that clients access, across all endpoints. */
 import type { DynamoDB } from '@aws-sdk/client-dynamodb';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { Contributors, windowMs } from '../../src/api/insights/contributors.ts';
@@ -9,7 +9,7 @@ import { officialClient, plainTable } from './officialClient.ts';
 import { startedEndpoint } from './startedEndpoint.ts';
 import type { StartedEndpoint } from './startedEndpoint.ts';
 
-/** Ten times slower, so that nothing is forgotten during a test. */
+/** The clock runs ten times slower, so that no counts expire during a test. */
 const beganMs = Date.now();
 const nowMs = (): number => beganMs + Math.floor((Date.now() - beganMs) / 10);
 
@@ -30,7 +30,7 @@ const patience = { timeout: 60_000 };
 const counted = async (TableName: string): Promise<unknown> =>
   (await readRankings(endpoint.items, nowMs())).filter(({ table }) => table === TableName);
 
-it('adds up what every kind of request consumes, at two endpoints', async () => {
+it('sums the capacity that every kind of request consumes at two endpoints', async () => {
   const TableName = 'music';
   await client.createTable(plainTable(TableName));
   const Key = { k: { S: 'hot' } };
@@ -55,7 +55,7 @@ it('adds up what every kind of request consumes, at two endpoints', async () => 
   other.destroy();
 }, 120_000);
 
-it('throttles a table for an index that has no capacity left, and tells by which key', async () => {
+it('throttles a table whose index is out of capacity, and reports the throttled key', async () => {
   const [TableName, IndexName] = ['narrow', 'by-g'];
   const units = (count: number) => ({ ReadCapacityUnits: count, WriteCapacityUnits: count });
   await client.createTable({
@@ -86,7 +86,7 @@ it('throttles a table for an index that has no capacity left, and tells by which
       TableName,
       Item: { k: { S: `${i}` }, g: { S: 'all' }, text: { S: 'x'.repeat(100_000) } },
     });
-  // The index begins with 300 units, and each of these takes 98.
+  // The index starts with 300 units, and each put consumes 98.
   let served = 0;
   const exhaust = async (): Promise<void> => {
     for (; served < 20; served += 1) await put(served);
@@ -108,7 +108,7 @@ it('throttles a table for an index that has no capacity left, and tells by which
     .toEqual([{ table: TableName, index: IndexName, rule: 'PKT', top: [['g="all"', 1]] }]);
 }, 120_000);
 
-it('lists them page by page', async () => {
+it('paginates ListContributorInsights', async () => {
   const first = await client.listContributorInsights({ MaxResults: 1 });
   const second = await client.listContributorInsights({
     MaxResults: 1,
@@ -121,7 +121,7 @@ it('lists them page by page', async () => {
   expect(second.NextToken).toBeUndefined();
 });
 
-it('finds a hot key that comes late among very many, and tells no more than it has', () => {
+it('finds a hot key that appears late among many others, without overcounting', () => {
   const top = new TopKeys();
   for (let i = 0; i < 20_000; i += 1) top.add(i >= 10_000 && i % 10 === 0 ? 'hot' : `${i}`, 1);
   expect(top.counts()).toHaveLength(100);
@@ -131,7 +131,7 @@ it('finds a hot key that comes late among very many, and tells no more than it h
   ]);
 });
 
-it('forgets the minute before the last', () => {
+it('retains only the counts of the current and the previous minute', () => {
   let atMs = 0;
   const contributors = new Contributors(() => atMs);
   const insights = { mode: 'THROTTLED_KEYS', changedMs: 0 };

@@ -1,4 +1,6 @@
-/** A Kinesis destination by the official clients, with a server of Kinesis on the loopback. */
+/**
+ * Tests Kinesis streaming destinations through the official clients, with a local Kinesis server.
+ */
 import { once } from 'node:events';
 import type { Server } from 'node:http';
 import { createRequire } from 'node:module';
@@ -54,7 +56,7 @@ afterAll(async () => {
 const destinations = async () =>
   (await client.describeKinesisStreamingDestination({ TableName })).KinesisDataStreamDestinations;
 
-/** Each once, as it came first. */
+/** The records in the stream, in order of arrival and without duplicates. */
 async function arrived(): Promise<{ eventID: string; dynamodb: object }[]> {
   const first = {
     StreamName,
@@ -70,7 +72,7 @@ async function arrived(): Promise<{ eventID: string; dynamodb: object }[]> {
   return all.filter(({ eventID }, i) => all.findIndex((each) => each.eventID === eventID) === i);
 }
 
-it('refuses what is no data stream, and tells of one that is not there', { timeout }, async () => {
+it('rejects an invalid stream ARN, and reports a stream that does not exist', { timeout }, async () => {
   const enable = (StreamArn: string) =>
     client.enableKinesisStreamingDestination({ TableName, StreamArn });
   await expect(enable(arnOf('a/b'))).rejects.toThrow('is not a Kinesis data stream');
@@ -87,7 +89,7 @@ it('refuses what is no data stream, and tells of one that is not there', { timeo
 });
 
 it(
-  'sends the changes between enabling and disabling, as AWS writes them',
+  'sends the changes made while it is enabled, in the format that AWS uses',
   { timeout },
   async () => {
     const Key = { k: { S: 'a' } };

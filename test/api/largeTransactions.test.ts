@@ -1,4 +1,7 @@
-/** A small request can change more bytes of one partition than a frame or a log record holds. */
+/**
+ * Tests a small transaction that changes more bytes of a partition than a frame or log record
+ * holds.
+ */
 import { paginateScan } from '@aws-sdk/client-dynamodb';
 import type { DynamoDB } from '@aws-sdk/client-dynamodb';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
@@ -71,6 +74,6 @@ it('completes a commit that its coordinator left half done', { timeout: 300_000 
   }, patience);
   await vi.waitUntil(() => commits > count, patience);
   await expect.poll(counters, patience).toEqual(keys.map(() => '1'));
-  // No lock is left.
+  // The deletes succeed only if no lock remains.
   for (const Key of keys) await client.deleteItem({ TableName, Key });
 });

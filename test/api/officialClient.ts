@@ -1,7 +1,7 @@
 import { DynamoDB } from '@aws-sdk/client-dynamodb';
 import type { CreateTableInput } from '@aws-sdk/client-dynamodb';
 
-/** For AWS's own clients. They try nothing again, so that every error shows. */
+/** The configuration for AWS's official clients. Retries are off, so that tests see every error. */
 export const clientConfig = (endpoint: string) => ({
   endpoint,
   region: 'local',
@@ -11,7 +11,7 @@ export const clientConfig = (endpoint: string) => ({
 
 export const officialClient = (endpoint: string): DynamoDB => new DynamoDB(clientConfig(endpoint));
 
-/** On demand, with a text `k` for its key. */
+/** An on-demand table whose partition key is the string attribute `k`. */
 export const plainTable = (TableName: string): CreateTableInput => ({
   TableName,
   BillingMode: 'PAY_PER_REQUEST',

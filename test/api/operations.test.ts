@@ -1,4 +1,7 @@
-/** The endpoint is held to the models in AWS's clients: a newer client shows here what it brings. */
+/**
+ * Checks the endpoint against the API models in AWS's clients, so that an SDK upgrade reveals new
+ * operations and parameters.
+ */
 import * as tables from '@aws-sdk/client-dynamodb';
 import * as streams from '@aws-sdk/client-dynamodb-streams';
 import { expect, it } from 'vitest';
@@ -6,21 +9,21 @@ import { inputs } from '../../src/api/input/inputs.ts';
 import type { Shape } from '../../src/api/input/shape.ts';
 import { operations } from '../../src/api/operations.ts';
 
-/** A client's schema: its kind, namespace, name and traits, then what it is made of. */
+/** A schema of the SDK: its kind, namespace, name and traits, followed by its components. */
 type Schema = readonly [number, string, string, unknown, unknown, unknown];
 const [list, map, structure] = [1, 2, 3];
 
 const exported: Readonly<Record<string, unknown>> = { ...tables, ...streams };
 const commands = Object.keys(exported).flatMap((name) => /^\w+(?=Command$)/.exec(name) ?? []);
 
-/** A schema may be behind a function, or in a pair with the traits of its member. */
+/** Unwraps a schema, which may be returned by a function or paired with its member's traits. */
 function schemaIn(given: unknown): Schema | undefined {
   if (typeof given === 'function') return schemaIn((given as () => unknown)());
   if (!Array.isArray(given)) return undefined;
   return given.length === 2 ? schemaIn(given[0]) : (given as unknown as Schema);
 }
 
-/** The members that a client may send, and that have no shape here. */
+/** The members that the SDK may send but that triad's input shape lacks. */
 function unknownIn(given: unknown, own: Shape | undefined): readonly string[] {
   const [kind, , name, , first, second] = schemaIn(given) ?? [];
   if (kind === list || kind === map)
@@ -32,24 +35,24 @@ function unknownIn(given: unknown, own: Shape | undefined): readonly string[] {
   });
 }
 
-it("has every operation of AWS's clients, and no other", () => {
+it("implements exactly the operations of AWS's clients", () => {
   expect([...operations.keys()].sort()).toEqual(commands.sort());
 });
 
-it('knows every member of their requests, but those that are refused or mean nothing', () => {
+it('knows every request member, except those that are rejected or have no effect', () => {
   const unknown = commands.flatMap((name) =>
     unknownIn(schemaIn(exported[`${name}$`])![4], inputs.get(name)),
   );
   expect([...new Set(unknown)].sort()).toEqual([
-    // Refused with the rest of their structure, unless that switches scaling off.
+    // Rejected with the rest of their structure, unless it turns auto scaling off.
     'AutoScalingSettingsUpdate.AutoScalingRoleArn',
     'AutoScalingSettingsUpdate.ScalingPolicyUpdate',
-    // Refused.
+    // Rejected.
     'CreateTableInput.GlobalTableSettingsReplicationMode',
     'CreateTableInput.GlobalTableSourceArn',
-    // Disabling a destination has the request of enabling one.
+    // The operation that disables a destination shares its input type with the one that enables it.
     'KinesisStreamingDestinationInput.EnableKinesisStreamingConfiguration',
-    // Refused.
+    // Rejected.
     'UpdateTableInput.GlobalTableSettingsReplicationMode',
   ]);
 });

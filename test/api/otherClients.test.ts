@@ -1,4 +1,4 @@
-/** AWS's other clients, as they are, at an endpoint that checks their signatures. */
+/** Tests AWS's other clients, unmodified, against an endpoint that checks signatures. */
 import { devNull } from 'node:os';
 import { DynamoDBDocument, NumberValue } from '@aws-sdk/lib-dynamodb';
 import { execa } from 'execa';
@@ -22,7 +22,7 @@ afterAll(async () => {
   expect(endpoint.warned).toEqual([]);
 });
 
-/** No profile, proxy or role of this machine has a say. */
+/** Runs a program without this machine's AWS profiles, proxies or roles. */
 const run = (program: string, args: readonly string[]) =>
   execa(program, args, {
     reject: false,
@@ -38,7 +38,7 @@ const run = (program: string, args: readonly string[]) =>
     },
   });
 
-it('serves the DocumentClient, with values of JavaScript', async () => {
+it('serves the DocumentClient, with native JavaScript values', async () => {
   const Key = { k: 'documents' };
   const rest = {
     cover: Uint8Array.of(0, 255),
@@ -56,7 +56,7 @@ it('serves the DocumentClient, with values of JavaScript', async () => {
   expect(Item).toEqual({ ...Key, ...rest, plays: 0.3, tags: new Set(['a', 'b']) });
 });
 
-it('serves the AWS CLI, page after page (skipped without it)', async ({ skip }) => {
+it('serves the AWS CLI, with pagination (skipped if it is not installed)', async ({ skip }) => {
   const keys = ['cli 1', 'cli 2', 'cli 3'];
   for (const k of keys) await documents.put({ TableName, Item: { k, cli: true } });
   const { code, stdout, stderr, exitCode } = await run('aws', [
@@ -89,7 +89,7 @@ except table.meta.client.exceptions.ConditionalCheckFailedException:
     print('refused')
 `;
 
-it('serves boto3, which knows its errors (skipped without it)', async ({ skip }) => {
+it('serves boto3, which recognizes its errors (skipped if it is not installed)', async ({ skip }) => {
   const { code, stdout, stderr, exitCode } = await run('python3', ['-c', script, endpoint.url]);
   skip(code === 'ENOENT' || exitCode === absent, 'python3 with boto3 is not installed');
   expect(exitCode, stderr).toBe(0);

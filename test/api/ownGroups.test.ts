@@ -1,6 +1,6 @@
 /**
- * Tables with groups for themselves, on a region that keeps its data: they come back after a restart, go
- * whole with their groups, and stand beside those that have none.
+ * Tests tables with dedicated groups in a durable region. They must survive restarts, be deleted
+ * together with their groups, and coexist with tables that use the shared groups.
  */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -26,7 +26,9 @@ import { heldGroups, placedOf, untilArchived } from './regionSeen.ts';
 import { ask } from './startedEndpoint.ts';
 
 const host = '127.0.0.1';
-/** Of so many, the records of groups and the count of their numbers stand in different ones. */
+/**
+ * With three groups, the placement records and the group number counter are in different groups.
+ */
 const groups = 3;
 let folder = '';
 let ports: readonly number[] = [];
@@ -38,16 +40,16 @@ afterAll(() => rm(folder, { recursive: true }));
 
 interface Running {
   readonly send: (operation: string, request: object) => Promise<Readonly<Record<string, unknown>>>;
-  /** Until the archive has all that was written. */
+  /** Waits until the archive has every write so far. */
   readonly archived: () => Promise<void>;
-  /** The numbers of the groups beyond the config that any node holds. */
+  /** The numbers of the dedicated groups that any node hosts. */
   readonly placed: () => Promise<readonly number[]>;
-  /** Those of whose capacity any node tells what was consumed. */
+  /** The dedicated groups for which any node reports consumed capacity. */
   readonly counted: () => Promise<readonly number[]>;
   readonly items: ItemClient;
 }
 
-/** `onDemand`: undefined for an endpoint of the time before tables had groups. */
+/** An undefined `onDemand` emulates an endpoint from before tables had dedicated groups. */
 async function run<T>(
   onDemand: number | undefined,
   work: (o: Running) => Promise<T>,
@@ -105,7 +107,10 @@ async function put({ send }: Pick<Running, 'send'>, TableName: string): Promise<
 const countOf = async ({ send }: Running, TableName: string): Promise<unknown> =>
   (await send('Scan', { TableName, ConsistentRead: true }))['Count'];
 
-/** Has a record made with a number that is another's, as a restored region once did, until it has its own. */
+/**
+ * Writes a placement record that reuses another group's number, as a restored region once did, and
+ * waits until the control plane has activated it with a new number.
+ */
 async function numberAgain({ items }: Running, number: number): Promise<void> {
   const metadata = new Metadata(items);
   expect(await metadata.find()).toBe(true);
@@ -118,14 +123,14 @@ async function numberAgain({ items }: Running, number: number): Promise<void> {
   await expect.poll(table, { timeout: 30_000 }).toBe('active');
 }
 
-it('keeps items and numbers, through restarts, deletions and a restore from the archive', async () => {
+it('preserves items and group numbers across restarts, deletions and restores from the archive', async () => {
   await run(undefined, (region) => fill(region, 'older'));
   const first = await run(3, async (region) => {
     await fill(region, 'music');
     expect(await countOf(region, 'older')).toBe(count);
     return region.placed();
   });
-  // One of them has the metadata.
+  // One of these groups stores the metadata.
   expect(first).toHaveLength(4);
   await run(3, async (region) => {
     expect(await region.placed()).toEqual(first);
@@ -142,7 +147,7 @@ it('keeps items and numbers, through restarts, deletions and a restore from the 
     const [, ...next] = await region.placed();
     expect(next).toEqual(first.slice(1).map((number) => number + 3));
     expect(await countOf(region, 'music')).toBe(count);
-    // What elections alone have added to a group is archived with its next write.
+    // Log entries that only elections have added are archived with the group's next write.
     await put(region, 'older');
     await region.archived();
   });
@@ -157,7 +162,8 @@ it('keeps items and numbers, through restarts, deletions and a restore from the 
     },
     'restored',
   );
-  // One group of that table comes back with the records of all, and without what counts the numbers.
+  // Restores one group of the table. That brings back all placement records, but not the group
+  // number counter.
   const group = first.at(-1)! + 3;
   await restoreTo({ from, data: join(folder, 'one'), atMs, placed: besides, group });
   await run(
@@ -166,7 +172,7 @@ it('keeps items and numbers, through restarts, deletions and a restore from the 
       const [there, held] = [await region.placed(), await countOf(region, 'music')];
       expect(held).toBeGreaterThan(0);
       await fill(region, 'next');
-      // Its groups have greater numbers than all before them.
+      // The new table's groups have higher numbers than all earlier groups.
       expect((await region.placed()).slice(0, there.length)).toEqual(there);
       expect(await countOf(region, 'music')).toBe(held);
       expect(await countOf(region, 'next')).toBe(count);

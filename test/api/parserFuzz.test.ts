@@ -1,6 +1,7 @@
 /**
- * What reads the parts of a request, against damaged ones: each is read, or refused by an error that a client is
- * told, within a CPU second. BISIM_LONG=1 gives each a million; BISIM_SEED repeats a run.
+ * Fuzzes the request parsers with corrupted input. Within one CPU second, each input must be parsed
+ * or rejected with a client error. BISIM_LONG=1 gives each parser a million inputs, and BISIM_SEED
+ * repeats a run.
  */
 import { expect, it } from 'vitest';
 import { apiErrorOf } from '../../src/api/apiErrorOf.ts';
@@ -28,7 +29,7 @@ const targetOf = (valid: readonly string[], read: (text: string) => unknown): Fu
 const values = attributesOf({ ':n': { N: '1' }, ':s': { SS: ['a'] }, ':l': { L: [] } });
 const expressions = (): Expressions => new Expressions(new Map([['#a', 'a']]), values);
 
-/** The endpoint refuses what is no JSON before anything reads it. */
+/** The endpoint rejects invalid JSON before any of these parsers sees it. */
 function jsonOf(text: string): unknown {
   try {
     return JSON.parse(text);
@@ -89,12 +90,12 @@ const targets: Readonly<Record<string, FuzzTarget>> = {
 };
 
 it.each(Object.entries(targets))(
-  'damaged %s are read or refused in time',
+  'corrupted %s are parsed or rejected in time',
   { timeout: 14_400_000 },
   (_, target) => {
     const { refused, broken } = fuzzParser(target, runs, seed);
     expect(broken).toEqual([]);
-    // One that refuses nothing, or all, is not being fuzzed.
+    // If a parser rejects almost nothing or everything, the fuzzing is ineffective.
     expect([refused > runs / 10, refused < runs]).toEqual([true, true]);
   },
 );

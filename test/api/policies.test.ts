@@ -1,4 +1,6 @@
-/** What policies give to the keys of clients and take from them, by AWS's own client. */
+/**
+ * Tests how resource policies allow and deny access to client keys, through the official client.
+ */
 import { DynamoDB } from '@aws-sdk/client-dynamodb';
 import { DynamoDBStreams } from '@aws-sdk/client-dynamodb-streams';
 import fc from 'fast-check';
@@ -16,7 +18,7 @@ const user = (keyId: string): string => `arn:aws:iam::000000000000:user/${keyId}
 
 let endpoint: StartedEndpoint;
 let owner: DynamoDB;
-/** Its own rights are for no table. */
+/** This key has no rights of its own to any table. */
 let guest: DynamoDB;
 let streamArn = '';
 
@@ -75,27 +77,27 @@ const when = (operator: string, key: string, value: unknown): object => ({
 });
 
 it.each<[string, readonly object[], readonly ('owner' | 'guest')[]]>([
-  ['gives a key what its rights do not', [allow], ['owner', 'guest']],
-  ['gives nothing to another key', [{ ...allow, Principal: { AWS: user('OTHER') } }], ['owner']],
-  ['gives nothing by an account', [{ ...allow, Principal: { AWS: '000000000000' } }], ['owner']],
-  ['gives no other action', [{ ...allow, Action: 'dynamodb:PutItem' }], ['owner']],
+  ['allows a key more than its own rights', [allow], ['owner', 'guest']],
+  ['allows nothing to another key', [{ ...allow, Principal: { AWS: user('OTHER') } }], ['owner']],
+  ['allows nothing through an account principal', [{ ...allow, Principal: { AWS: '000000000000' } }], ['owner']],
+  ['allows no other action', [{ ...allow, Action: 'dynamodb:PutItem' }], ['owner']],
   [
-    'gives nothing by a condition that is not decided',
+    'allows nothing through a condition that it cannot evaluate',
     [{ ...allow, ...when('StringNotEquals', 'aws:SourceVpc', 'a') }],
     ['owner'],
   ],
   [
-    'gives by a pattern of users',
+    'allows users that match a pattern',
     [{ ...allow, Principal: '*', ...when('ArnLike', 'aws:PrincipalArn', user('G*')) }],
     ['owner', 'guest'],
   ],
   [
-    'gives no table by a short ARN of its indexes',
+    'does not allow a table through an abbreviated ARN of its indexes',
     [{ ...allow, Resource: 'arn:aws:dynamodb:*:table/prices/index/*' }],
     ['owner'],
   ],
   [
-    'gives by a short ARN of all',
+    'allows through an abbreviated ARN of all resources',
     [{ ...allow, Resource: 'arn:aws:dynamodb:*' }],
     ['owner', 'guest'],
   ],
@@ -105,7 +107,7 @@ it.each<[string, readonly object[], readonly ('owner' | 'guest')[]]>([
     ['owner'],
   ],
   [
-    'denies a user in whatever account',
+    'denies a user regardless of the account in its ARN',
     [
       allow,
       { ...deny, ...when('ArnEquals', 'aws:PrincipalArn', user('GUEST').replace('00', '12')) },
@@ -113,7 +115,7 @@ it.each<[string, readonly object[], readonly ('owner' | 'guest')[]]>([
     ['owner'],
   ],
   [
-    'gives nothing to all of another account',
+    'allows nothing through a wildcard for another account',
     [
       {
         ...allow,
@@ -124,14 +126,14 @@ it.each<[string, readonly object[], readonly ('owner' | 'guest')[]]>([
     ['owner'],
   ],
   [
-    'gives nothing by a short ARN of others',
+    'allows nothing through an abbreviated ARN of other resources',
     [{ ...allow, Resource: 'arn:aws:dynamodb:*:*other*' }],
     ['owner'],
   ],
-  ['lets a Deny win', [allow, deny], []],
+  ['lets a Deny override an Allow', [allow, deny], []],
   ['denies one key', [allow, { ...deny, Principal: { AWS: user('OWNER') } }], ['guest']],
   [
-    'denies all but one',
+    'denies all keys but one',
     [allow, { ...deny, Principal: undefined, NotPrincipal: allow.Principal }],
     ['guest'],
   ],
@@ -142,7 +144,7 @@ it.each<[string, readonly object[], readonly ('owner' | 'guest')[]]>([
   ],
   ['denies HTTP', [allow, { ...deny, ...when('Bool', 'aws:SecureTransport', false) }], []],
   [
-    'denies by name',
+    'denies by user name',
     [allow, { ...deny, ...when('StringNotEquals', 'aws:username', 'GUEST') }],
     ['guest'],
   ],
@@ -162,7 +164,7 @@ it.each([
   { Action: 'dynamodb:*DataForReplication' },
   { Resource: arnOf('other') },
   { Resource: [ResourceArn, `${ResourceArn}/stream/*`] },
-])('keeps no Deny that would protect nothing: %j', async (more) => {
+])('rejects a Deny that would have no effect: %j', async (more) => {
   const { RevisionId } = await attach([allow]);
   await expect(attach([{ ...deny, ...more }])).rejects.toMatchObject({
     name: 'ValidationException',
@@ -170,7 +172,7 @@ it.each([
   expect(await owner.getResourcePolicy({ ResourceArn })).toMatchObject({ RevisionId });
 });
 
-it('lets no statement through by the name of its operation', async () => {
+it('does not authorize a PartiQL statement by the name of its operation', async () => {
   const Action = ['dynamodb:PartiQLSelect', 'dynamodb:ExecuteStatement'];
   const runs = (client: DynamoDB, verb: string): Promise<boolean> =>
     isServed(client.executeStatement({ Statement: `${verb} FROM prices WHERE k = 'none'` }));
@@ -184,11 +186,11 @@ it.each([
   when('StringLike', 'aws:PrincipalArn', '*'),
   when('ArnLike', 'aws:PrincipalArn', 'arn:aws:iam::*:user/*'),
   when('StringNotEquals', 'aws:username', 'X'),
-])('keeps no Allow that is for everybody by its condition: %j', async (more) => {
+])('rejects an Allow whose condition matches everybody: %j', async (more) => {
   expect(await isServed(attach([{ ...allow, Principal: '*', ...more }]))).toBe(false);
 });
 
-it('lets nobody put in bulk who may not put', async () => {
+it('denies bulk puts to a key that is denied PutItem', async () => {
   await attach([{ ...deny, Action: 'dynamodb:PutItem' }]);
   const starting = owner.startBulkPutItems({
     TableName,
@@ -198,13 +200,13 @@ it('lets nobody put in bulk who may not put', async () => {
   expect(await isServed(starting)).toBe(false);
 });
 
-it('tells an index from its table', async () => {
+it('distinguishes an index from its table', async () => {
   await attach([{ ...allow, Action: 'dynamodb:Scan', Resource: `${ResourceArn}/index/*` }]);
   expect(await isServed(guest.scan({ TableName, IndexName: 'again' }))).toBe(true);
   expect(await isServed(guest.scan({ TableName }))).toBe(false);
 });
 
-it('keeps the revision of the same document, and changes only the one that is expected', async () => {
+it('keeps the revision of an unchanged policy, and enforces ExpectedRevisionId', async () => {
   const { RevisionId: first } = await attach([allow]);
   expect((await attach([allow])).RevisionId).toBe(first);
   const change = (Sid: string) =>
@@ -217,7 +219,7 @@ it('keeps the revision of the same document, and changes only the one that is ex
   expect(both.map(({ status }) => status).sort()).toEqual(['fulfilled', 'rejected']);
 });
 
-it('gives a stream a policy of its own', async () => {
+it('gives a stream its own policy', async () => {
   const streams = new DynamoDBStreams(configOf('GUEST'));
   const describes = (): Promise<boolean> =>
     isServed(streams.describeStream({ StreamArn: streamArn }));
@@ -239,7 +241,7 @@ it('is enforced by an endpoint that did not attach it', async () => {
   other.destroy();
 });
 
-it('fits a pattern where its regular expression does', () => {
+it('matches a pattern exactly when the equivalent regular expression does', () => {
   const textOf = (...letters: string[]) =>
     fc.string({ unit: fc.constantFrom(...letters), maxLength: 8 });
   fc.assert(

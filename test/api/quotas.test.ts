@@ -1,4 +1,6 @@
-/** How often settings may change, by a clock that the test turns; and what an endpoint does not promise. */
+/**
+ * Tests the limits on how often table settings may change, and the opt-in for encryption settings.
+ */
 import { expect, it } from 'vitest';
 import type { Context } from '../../src/api/context.ts';
 import { kmsKeyAsked } from '../../src/api/table/encryption.ts';
@@ -9,7 +11,7 @@ import type { Table, Throughput } from '../../src/api/table/table.ts';
 const minuteMs = 60_000;
 const dayMinutes = 24 * 60;
 
-/** The minutes in which it is taken, of one try in each. */
+/** Attempts the change once a minute, and returns the minutes in which it was accepted. */
 function taken(minutes: number, change: (nowMs: number) => void): readonly number[] {
   return Array.from({ length: minutes }, (_, minute) => minute).filter((minute) => {
     try {
@@ -21,7 +23,7 @@ function taken(minutes: number, change: (nowMs: number) => void): readonly numbe
   });
 }
 
-it('takes 27 decreases a day, as AWS says, and begins anew the next', () => {
+it('accepts 27 throughput decreases a day, as AWS documents, and resets the count the next day', () => {
   let now: Throughput = { read: 100, write: 1 };
   const minutes = taken(dayMinutes, (nowMs) => {
     now = changedThroughput(now, { read: now.read - 1, write: 1 }, nowMs);
@@ -34,12 +36,12 @@ it('takes 27 decreases a day, as AWS says, and begins anew the next', () => {
 it.each([
   ['timeToLive', 130, [0, 60, 120]],
   ['onDemand', dayMinutes + 1, [0, 1, 2, 3, dayMinutes]],
-] as const)('takes a change of %s again once its time is over', (setting, minutes, expected) => {
+] as const)('accepts another change of %s once its waiting period is over', (setting, minutes, expected) => {
   let table = {} as Table;
   expect(taken(minutes, (nowMs) => (table = withChange(table, setting, nowMs)))).toEqual(expected);
 });
 
-it('calls no table encrypted unless its operator said so', () => {
+it('rejects server-side encryption unless the operator passed --accept-sse', () => {
   const asks = (Enabled: boolean) =>
     kmsKeyAsked(new Parameters({ Enabled }), { acceptsSse: false } as Context);
   expect(() => asks(true)).toThrow('--accept-sse');

@@ -1,4 +1,6 @@
-/** What the nodes of a region have, as they tell, and whether its archive has that too. */
+/**
+ * Test helpers that inspect a region: which groups its nodes host, and how complete its archive is.
+ */
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { nodeStatuses } from '../../src/services/node/status/nodeStatus.ts';
@@ -9,7 +11,7 @@ import { directoryStore } from '../../src/storage/archive/directoryStore.ts';
 import { placedAfter } from '../../src/storage/placement.ts';
 import { wallMs } from '../../src/world/clock.ts';
 
-/** Of these groups, the numbers of those that tables have for themselves. */
+/** The numbers of those groups that are dedicated to a table, sorted and without duplicates. */
 export const placedOf = (all: readonly { readonly group: number }[]): readonly number[] =>
   [...new Set(all.map(({ group }) => group))]
     .filter((group) => group > placedAfter)
@@ -20,7 +22,7 @@ export async function heldGroups(region: RegionConfig): Promise<readonly GroupSt
   return seen.flatMap((status) => status?.groups ?? []);
 }
 
-/** Waits for a completeness mark that covers all writes so far: a restore needs one. */
+/** Waits for a completeness mark that covers all writes so far, which a restore requires. */
 export async function untilArchived(folder: string): Promise<void> {
   const marks = new CompleteMarks(directoryStore(join(folder, 'archive')));
   const throughMs = async (): Promise<number> => (await marks.head())?.throughMs ?? 0;

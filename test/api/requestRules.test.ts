@@ -108,7 +108,7 @@ it('rejects two conditions on one key', async () => {
 it.each([
   ['ListStreams', 'ExclusiveStartStreamArn'],
   ['ListBackups', 'ExclusiveStartBackupArn'],
-])('%s rejects a start that is no ARN of its kind', async (operation, parameter) => {
+])('%s rejects a start that is not an ARN of the right kind', async (operation, parameter) => {
   for (const start of ['q'.repeat(50), 'arn:aws:dynamodb:local:000000000000:table/rules'])
     expect(await verdict([operation, { [parameter]: start }])).toBe(`Invalid ${parameter}`);
 });

@@ -1,4 +1,6 @@
-/** Tables whose groups have split come back from the archive alone, each place with one group. */
+/**
+ * Tests that a table can be restored from the archive after splits, with one owner per key hash.
+ */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -29,7 +31,7 @@ async function within<T>(at: string, work: (region: SplitRegion) => Promise<T>):
   return work(region).finally(() => region.close());
 }
 
-it('brings back a table that has split, and lets it split again', async () => {
+it('restores a table that has split, and lets it split again', async () => {
   const counts = await within(folder, async (region) => {
     await region.send('CreateTable', table);
     const counting = region.count('music', 20);
@@ -39,7 +41,7 @@ it('brings back a table that has split, and lets it split again', async () => {
     }
     await region.untilCounted(counting, 200);
     const all = (await counting.end()).counts;
-    // Nobody writes to this child: all that the archive has of it is its first snapshot.
+    // This child receives no writes, so the archive has only its initial snapshot.
     await region.split('music');
     await region.archived();
     return all;
@@ -48,7 +50,7 @@ it('brings back a table that has split, and lets it split again', async () => {
   const [from, data] = [join(folder, 'region'), join(other, 'region')];
   const atMs = wallMs();
   const points = await restoreTo({ from, data, atMs, placed: besides });
-  // The new region's own archive tells the same, before it has run.
+  // The restored region's own archive gives the same result, even before that region has run.
   const again = await restoreTo({ from: data, data: join(folder, 'again'), atMs, placed: besides });
   expect([again.atMs, again.groups]).toEqual([points.atMs, points.groups]);
   await within(other, async (region) => {

@@ -162,7 +162,7 @@ describe('an endpoint', () => {
     ['GetItem', () => `"Key":{"k":${text(2 << 20)}}`, /Size of hashkey/],
     ['Scan', () => `"FilterExpression":"${'a,['.repeat(2 << 20)}"`, /expression size: 6291456$/],
     ['UpdateItem', () => update(text(3 << 20)), /allowed size; size: 3145730$/],
-  ])('leaves a large %s of few values to the full checks', async (operation, members, message) => {
+  ])('leaves a large %s with few values to the full checks', async (operation, members, message) => {
     expect(await errorOf(operation, members())).toMatch(message);
   });
 
@@ -172,7 +172,7 @@ describe('an endpoint', () => {
     ['PutItem', (value) => `"Item":{"k":{"S":"a"},"v":${value}}`],
     ['UpdateItem', update],
     ['UpdateItem', (value) => `${key},"AttributeUpdates":{"v":{"Value":${value}}}`],
-  ])('gives %s one error for many values and for one long one (%#)', async (operation, members) => {
+  ])('gives %s the same error for many values as for one long value (%#)', async (operation, members) => {
     const unscreened = await errorOf(operation, members(`{"L":[${text(3 << 20)}]}`));
     expect(await errorOf(operation, members(numbers(500_000)))).toBe(
       unscreened.replace(/; size: \d+$/, ''),

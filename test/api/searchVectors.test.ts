@@ -1,4 +1,4 @@
-/** Searches by AWS's own client, in indexes that take more than one page. */
+/** Tests vector searches through the official client, on indexes larger than one page. */
 import type { AttributeValue, DynamoDB } from '@aws-sdk/client-dynamodb';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { officialClient, plainTable } from './officialClient.ts';
@@ -36,10 +36,10 @@ afterAll(async () => {
 const at = (last: number): AttributeValue[] =>
   Array.from({ length: Dimensions }, (_, i) => ({ N: i === Dimensions - 1 ? `${last}` : '0' }));
 
-it('finds the nearest of the longest vectors, in the largest of items too', async () => {
+it('finds the nearest vectors of maximum dimension, even in an item of nearly maximum size', async () => {
   const count = 50;
   for (let i = 0; i < count; i += 1) {
-    // Bytes that take the most room where they are stored.
+    // The byte 255 takes the most space in the stored encoding.
     const B = new Uint8Array(i === 7 ? 401_000 : 1).fill(255);
     await client.putItem({ TableName, Item: { k: { S: `${i}` }, v: { L: at(i) }, b: { B } } });
   }

@@ -1,4 +1,4 @@
-/** Scans by several clients at once, each of which reads a segment. */
+/** Tests parallel scans, in which each client reads one segment. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { ask, startedEndpoint } from './startedEndpoint.ts';
 import type { StartedEndpoint } from './startedEndpoint.ts';
@@ -36,7 +36,7 @@ afterAll(async () => {
   expect(endpoint.warned).toEqual([]);
 });
 
-/** Page after page. */
+/** Follows all pages, and returns the partition keys. */
 async function scan(request: object): Promise<readonly string[]> {
   const found: string[] = [];
   let start: object = {};
@@ -55,7 +55,7 @@ it.each([
   ['a table', 3, {}],
   ['a table', 8, {}],
   ['a local index', 5, { IndexName: 'by-t' }],
-])('share the items of %s among %i segments', async (_, TotalSegments, more) => {
+])('a parallel scan divides the items of %s among %i segments', async (_, TotalSegments, more) => {
   const segments = await Promise.all(
     Array.from({ length: TotalSegments }, (_each, Segment) =>
       scan({ Segment, TotalSegments, ...more }),
@@ -66,7 +66,7 @@ it.each([
     expect(each.length).toBeGreaterThan(names.length / TotalSegments / 3);
 });
 
-it('do not go on in a segment from where another one ended', async () => {
+it('a segment rejects a start key from another segment', async () => {
   const first = { Segment: 0, TotalSegments: 2, ConsistentRead: true };
   const { LastEvaluatedKey } = await call('Scan', { ...first, Limit: 1 });
   const from = { ExclusiveStartKey: LastEvaluatedKey };
@@ -75,7 +75,7 @@ it('do not go on in a segment from where another one ended', async () => {
   expect(message).toMatch(/^The provided starting key is invalid: Invalid ExclusiveStartKey/);
 });
 
-it('find nothing where there are far more segments than items', async () => {
+it('a segment is empty if there are far more segments than items', async () => {
   const last = { Segment: 999_999, TotalSegments: 1_000_000 };
   expect(await call('Scan', last)).toEqual({ Items: [], Count: 0, ScannedCount: 0 });
 });

@@ -26,7 +26,7 @@ interface Page {
   readonly units: number;
 }
 
-/** Follows all tokens. Returns the message if the statement is rejected. */
+/** Follows all pagination tokens. Returns the error message if the statement is rejected. */
 async function pagesOf(
   from: string,
   Limit?: number,
@@ -144,7 +144,7 @@ it.each([
 });
 
 it.each(["p = 'a' AND (s >= 1 AND s <= 2)", "p = 1 AND s >= 'a' AND s <= 'b'"])(
-  'finds nothing for a key of another type if the clause is no Query: %s',
+  'finds nothing for a key of the wrong type if the clause cannot run as a Query: %s',
   async (where) => {
     expect(await pagesOf(`grid WHERE ${where}`)).toMatchObject([{ labels: [] }]);
   },

@@ -1,4 +1,7 @@
-/** Availability on real connections: an endpoint, AWS's own client and a canary tell a control plane. */
+/**
+ * Tests availability reporting over real connections. An endpoint, the official client and a canary
+ * report to the control plane.
+ */
 import { DynamoDB } from '@aws-sdk/client-dynamodb';
 import { createServer, request } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -34,7 +37,7 @@ const keys = [
 const Key = { k: { S: 'k' } };
 let started: StartedEndpoint;
 let through: string;
-/** What the balancer does to the next answers. */
+/** The faults that the load balancer injects into the next responses. */
 let troubles: readonly ('cut' | 'damage' | 'hold' | 502)[] = [];
 
 const balancer = createServer((asked, answer) => {
@@ -77,8 +80,8 @@ async function report(key: string | undefined, json: unknown): Promise<Answered>
   const { host, hostname, protocol } = new URL(started.url);
   const body = JSON.stringify(json);
   const headers = { host, 'x-amz-target': reportTarget, 'content-type': 'application/json' };
-  const asked = { method: 'POST', protocol, hostname, path: '/', headers, body };
-  const signed = key === undefined ? asked : await signerOf(key, key).sign(asked);
+  const unsigned = { method: 'POST', protocol, hostname, path: '/', headers, body };
+  const signed = key === undefined ? unsigned : await signerOf(key, key).sign(unsigned);
   return ask(started.url, '', body, signed.headers);
 }
 
@@ -92,8 +95,8 @@ const reportOf = (rows: readonly object[]) => ({
   batches: [{ number: 1, ageMs: 0, rows }],
 });
 
-describe('what a client reports', () => {
-  it('is what its caller saw, and raises an alarm where the endpoint saw no failure', async () => {
+describe("a client's report", () => {
+  it('reflects what the caller saw, and raises an alarm although the endpoint saw no failure', async () => {
     const client = officialClient(through);
     const patient = new DynamoDB({ ...clientConfig(through), maxAttempts: 2 });
     const reporting = [client, patient].map(reportAvailability);
@@ -130,7 +133,7 @@ describe('what a client reports', () => {
     expect(page).toContain('<title>1 alarm · local · triad</title>');
   });
 
-  it('counts once, and only for tables that there are and that its key may read', async () => {
+  it('counts only once, and only for existing tables that its key may read', async () => {
     const rows = ['own', 'own-missing', 'other'].map((table) => row(table));
     for (let i = 0; i < 2; i += 1) expect((await report('some', reportOf(rows))).status).toBe(200);
     const names = (await status()).tables.map(({ table }) => table);
@@ -140,14 +143,14 @@ describe('what a client reports', () => {
 
   it.each([
     ['is not signed', undefined, reportOf([row('other')]), 'MissingAuthenticationToken'],
-    ['has a key that is none', 'nobody', reportOf([row('other')]), 'UnrecognizedClient'],
+    ['has an unknown key', 'nobody', reportOf([row('other')]), 'UnrecognizedClient'],
     [
       'has more failures than requests',
       'local',
       reportOf([row('other', 2)]),
       'more failures than requests',
     ],
-    ['names what can be no table', 'local', reportOf([row('<b>')]), 'invalid table name'],
+    ['has an invalid table name', 'local', reportOf([row('<b>')]), 'invalid table name'],
     [
       'is too long',
       'local',
@@ -155,7 +158,7 @@ describe('what a client reports', () => {
       'more than 2000 rows',
     ],
     ['is empty', 'local', {}, 'ValidationException'],
-  ])('is refused where it %s', async (_, key, json, why) => {
+  ])('is rejected if it %s', async (_, key, json, why) => {
     const { status, bytes } = await report(key, json);
     expect([status, bytes.toString()]).toEqual([400, expect.stringContaining(why)]);
     expect(await seenOf('other')).toBeUndefined();
@@ -173,7 +176,7 @@ describe('an endpoint', () => {
     return { served, sent };
   }
 
-  it('counts its own faults as failures, no stranger, and no name that is not of a table', async () => {
+  it('counts server errors as failures, and ignores unauthenticated requests and unknown table names', async () => {
     const { served, sent } = servedAlone();
     for (const error of [internal(), new TypeError('a bug'), conditionFailed()])
       served.watch('PutItem', { TableName: 'orders' }, Promise.reject(error));
@@ -189,7 +192,7 @@ describe('an endpoint', () => {
     ]);
   });
 
-  it('counts a batch of statements as failed where one of them has', async () => {
+  it('counts a batch of statements as failed if one statement has a server error', async () => {
     const { served, sent } = servedAlone();
     const request = { Statements: [{ Statement: 'SELECT * FROM orders' }] };
     for (const error of [unavailable(), conditionFailed()]) {
@@ -200,13 +203,13 @@ describe('an endpoint', () => {
     expect(sent).toHaveProperty('0.batches.0.rows.1.read', { requests: 2, failed: 1 });
   });
 
-  it('has a report come again whose tables it cannot find out', async () => {
+  it('asks the client to retry a report whose tables it cannot look up', async () => {
     const { served } = servedAlone(() => Promise.reject(unavailable()));
     const passing = served.pass(reportOf([row('unknown')]), undefined);
     await expect(passing).rejects.toMatchObject({ status: 503 });
   });
 
-  it('passes on the largest report in a way that the control plane takes', async () => {
+  it('forwards the largest allowed report in a form that the control plane accepts', async () => {
     const { served, sent } = servedAlone();
     const rows = Array.from({ length: 10 }, () => row('orders'));
     const batches = Array.from({ length: rowsMax / 10 }, (_, number) => ({
@@ -218,7 +221,7 @@ describe('an endpoint', () => {
     expect(readSentReport(sent[0]).batches).toHaveLength(batches.length);
   });
 
-  it('passes on so many reports a second, and has the others come again', async () => {
+  it('limits the rate of forwarded reports, and asks clients to retry the rest', async () => {
     const { served } = servedAlone();
     const pass = (): Promise<unknown> => served.pass(reportOf([row('orders')]), undefined);
     for (let i = 0; i < reportsPerSecondMax; i += 1) await pass();
@@ -226,7 +229,7 @@ describe('an endpoint', () => {
   });
 });
 
-it('the control plane takes small reports as JSON, and nothing else', async () => {
+it('the control plane accepts only small, valid JSON reports', async () => {
   const post = async (path: string, body: string, type = 'application/json'): Promise<number> =>
     (await fetch(controlUrl(path), { method: 'POST', body, headers: { 'content-type': type } }))
       .status;
@@ -242,7 +245,7 @@ it('the control plane takes small reports as JSON, and nothing else', async () =
   ]).toEqual([200, 415, 400, 400, 405, 413]);
 });
 
-it("a canary's requests are signed, and it tells what came in place of an answer", async () => {
+it('a canary signs its requests, and reports why it got no valid response', async () => {
   const askBy = (secret: string) =>
     signedHttp(new URL(through), () => ({ keyId: 'local', secret }))('DescribeLimits', {});
   expect(await askBy('local')).toMatchObject({

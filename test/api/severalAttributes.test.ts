@@ -1,4 +1,4 @@
-/** A global secondary index whose keys are made of several attributes each. */
+/** Tests global secondary indexes whose partition and sort keys each have several attributes. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { ask, startedEndpoint } from './startedEndpoint.ts';
 import type { StartedEndpoint } from './startedEndpoint.ts';
@@ -67,21 +67,21 @@ const query = (condition: string, more: object = {}): Promise<Json> =>
 const keysIn = ({ Items }: Json): string =>
   (Items as readonly { readonly k: { readonly S: string } }[]).map(({ k }) => k.S).join('');
 
-/** The index follows its table, and any node may answer, also one that is not as far as another. */
+/** Polls, because the index lags behind its table and a read may reach a lagging replica. */
 const comesTo = (found: () => Promise<string>, right: string): Promise<void> =>
   expect.poll(found, { timeout: 20_000 }).toBe(right);
 
 const partition = 'game = :game AND #year = :year';
 
 it.each([
-  ['a partition, in the order of both sort attributes', partition, 'abcd'],
+  ['the partition key, ordered by both sort attributes', partition, 'abcd'],
   ['the first sort attribute', `${partition} AND round = :round`, 'ab'],
-  ['a beginning of it', `${partition} AND begins_with(round, :fi)`, 'abcd'],
-  ['what comes after it', `${partition} AND round > :round`, 'cd'],
-  ['both, one as a range', `${partition} AND round = :round AND points > :nine`, 'b'],
-  ['both', `${partition} AND round = :round AND points = :ten`, 'b'],
-  ['in any order', `points <= :nine AND round = :round AND ${partition}`, 'a'],
-])('finds %s', async (_, condition, found) => {
+  ['a prefix of the first sort attribute', `${partition} AND begins_with(round, :fi)`, 'abcd'],
+  ['a range of the first sort attribute', `${partition} AND round > :round`, 'cd'],
+  ['the first sort attribute and a range of the second', `${partition} AND round = :round AND points > :nine`, 'b'],
+  ['both sort attributes', `${partition} AND round = :round AND points = :ten`, 'b'],
+  ['conditions in any order', `points <= :nine AND round = :round AND ${partition}`, 'a'],
+])('queries by %s', async (_, condition, found) => {
   await comesTo(async () => keysIn(await query(condition)), found);
   const reversed = async (): Promise<string> =>
     keysIn(await query(condition, { ScanIndexForward: false }));
@@ -89,10 +89,10 @@ it.each([
 });
 
 it.each([
-  ['without a part of the partition key', 'game = :game', 'missed key schema element: year'],
+  ['that omits part of the partition key', 'game = :game', 'missed key schema element: year'],
   ['with a range of the partition key', 'game = :game AND #year > :year', 'not supported'],
   [
-    'past a sort attribute',
+    'that skips a sort attribute',
     `${partition} AND points = :ten`,
     'attributes round must have equality',
   ],
@@ -101,10 +101,10 @@ it.each([
     `${partition} AND round > :round AND points = :ten`,
     'attributes round must have equality',
   ],
-])('refuses a query %s', async (_, condition, message) => {
-  const { message: told } = await query(condition);
-  expect(told).toMatch(/^(Query (key )?condition|RANGE key)/);
-  expect(told).toContain(message);
+])('rejects a query %s', async (_, condition, message) => {
+  const { message: actual } = await query(condition);
+  expect(actual).toMatch(/^(Query (key )?condition|RANGE key)/);
+  expect(actual).toContain(message);
 });
 
 async function pageAfterPage(): Promise<string> {
@@ -120,25 +120,25 @@ async function pageAfterPage(): Promise<string> {
   return found;
 }
 
-it('goes on from where a page ended', () => comesTo(pageAfterPage, 'abcd'));
+it('resumes from the end of a page', () => comesTo(pageAfterPage, 'abcd'));
 
-it('has no place for an item that lacks an attribute of its keys', async () => {
+it('omits an item that lacks one of the key attributes', async () => {
   const scan = { TableName: 'matches', IndexName: 'by-game' };
   const all = async (): Promise<string> => [...keysIn(await call('Scan', scan))].sort().join('');
   await comesTo(all, 'abcde');
 });
 
-it('describes them as they were given', async () => {
+it('describes the key schema as it was defined', async () => {
   const { Table } = await call('DescribeTable', { TableName: 'matches' });
   expect(Table).toMatchObject({ GlobalSecondaryIndexes: [{ IndexName: 'by-game', KeySchema }] });
 });
 
-it('selects from it by a statement', async () => {
+it('reads the index with PartiQL', async () => {
   const Statement = `SELECT * FROM matches."by-game" WHERE game = 'chess' AND round = 'first'`;
   await comesTo(async () => keysIn(await call('ExecuteStatement', { Statement })), 'd');
 });
 
-it('orders what a statement finds in one of its partitions', async () => {
+it('orders PartiQL results within a partition of the index', async () => {
   const where = `game = 'chess' AND "year" = 2024 AND round = 'final' AND points > 1`;
   const Statement = `SELECT * FROM matches."by-game" WHERE ${where} ORDER BY points DESC`;
   await comesTo(async () => keysIn(await call('ExecuteStatement', { Statement })), 'ba');
@@ -147,7 +147,7 @@ it('orders what a statement finds in one of its partitions', async () => {
 it.each([
   ['a table', { ...table, TableName: 'other', KeySchema, GlobalSecondaryIndexes: undefined }],
   [
-    'an index with a sort attribute before one of the partition',
+    'an index with a sort attribute before a partition attribute',
     {
       ...table,
       TableName: 'other',
@@ -160,15 +160,15 @@ it.each([
       ],
     },
   ],
-])('refuses such keys for %s', async (_, request) => {
+])('rejects multi-attribute keys for %s', async (_, request) => {
   expect(String((await call('CreateTable', request))['__type'])).toContain('ValidationException');
 });
 
-it('goes on from where a page ended, where all keys are as long as they may be', async () => {
+it('resumes from the end of a page when all keys have the maximum length', async () => {
   const TableName = 'long';
   const names = ['a', 'b', 'c', 'd'];
   const B = (byte: number): object => ({ B: Buffer.alloc(1_024, byte).toString('base64') });
-  // Nothing takes more room there.
+  // NUL takes the most space in an encoded key.
   const S = '\0'.repeat(1_024);
   const range = names.map((AttributeName) => ({ AttributeName, KeyType: 'RANGE' }));
   const hash = { AttributeName: 'k', KeyType: 'HASH' };

@@ -1,4 +1,4 @@
-/** Signatures of AWS's own signer, and what is kept from one request to the next. */
+/** Tests that caching between requests never changes the result of a signature check. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { Signatures } from '../../src/api/http/signature.ts';
@@ -28,7 +28,7 @@ const withHeaders = (request: SignedRequest, headers: SignedRequest['headers']):
   headers: { ...request.headers, ...headers },
 });
 
-it('judges each request as if it were the first', async () => {
+it('gives each request the same verdict as a checker with an empty cache', async () => {
   const requests = await Promise.all([
     ...['{}', '{"Limit":1}'].map((body) => signed('old', body)),
     ...[-1_000, 1_000].map((ms) => signed('old', '{}', nowMs + ms)),

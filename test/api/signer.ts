@@ -1,4 +1,4 @@
-/** Signatures as AWS's own clients make them. */
+/** The request signer that AWS's official clients use. */
 import { SignatureV4 } from '@smithy/signature-v4';
 import { Sha256 } from '../../src/services/availability/signedHttp.ts';
 

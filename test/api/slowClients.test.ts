@@ -1,4 +1,4 @@
-/** Clients that take their time, or come in greater numbers than the endpoint takes. */
+/** Tests the endpoint's limits on slow clients, connections and buffered data. */
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
@@ -30,7 +30,7 @@ function open({ url }: StartedEndpoint, text = ''): Promise<Socket> {
   });
 }
 
-/** Gives what the other side said before it ended it. */
+/** Returns everything that the server sent before the connection closed. */
 const endOf = (socket: Socket): Promise<string> =>
   new Promise((done) => {
     let said = '';
@@ -43,7 +43,7 @@ const head = 'POST / HTTP/1.1\r\nHost: a\r\nContent-Type: application/x-amz-json
 it.each([
   ['headers', head],
   ['body', `${head}X-Amz-Target: DynamoDB_20120810.ListTables\r\nContent-Length: 9\r\n\r\n{`],
-])('ends a connection whose %s never end, and serves the others', async (_, text) => {
+])('closes a connection that never finishes its %s, and serves other clients', async (_, text) => {
   const endpoint = await started({ headersMs: 400, requestMs: 800 });
   const ended = endOf(await open(endpoint, text));
   expect((await ask(endpoint.url, 'ListTables', '{}')).status).toBe(200);
@@ -51,7 +51,7 @@ it.each([
   expect(endpoint.warned).toEqual([]);
 });
 
-it('takes no more connections than it may have, until one ends', async () => {
+it('refuses connections above the limit until one closes', async () => {
   const endpoint = await started({ connectionsMax: 3 });
   const [first] = await Promise.all([open(endpoint), open(endpoint), open(endpoint)]);
   expect(await endOf(await open(endpoint))).toBe('');
@@ -64,10 +64,10 @@ it('takes no more connections than it may have, until one ends', async () => {
 const size = 900_000;
 const large = `{${' '.repeat(size - 2)}}`;
 const target = 'X-Amz-Target: DynamoDB_20120810.ListTables\r\n';
-/** All but its last byte. */
+/** A large request without its last byte. */
 const begun = `${head}${target}Content-Length: ${size}\r\n\r\n${large.slice(0, -1)}`;
 
-it('takes no more of large requests than it may hold, and all small ones', async () => {
+it('rejects large requests beyond its memory limit, but still serves small ones', async () => {
   const endpoint = await started({ bodiesBytesMax: 1 << 20, bodyMs: 60_000 });
   const first = await open(endpoint, begun);
   const second = (): ReturnType<typeof ask> => ask(endpoint.url, 'ListTables', large);
@@ -83,9 +83,9 @@ it('takes no more of large requests than it may hold, and all small ones', async
 });
 
 it.each([
-  ['after its time', { answerMs: 100 }],
-  ['where its answers are too many', { answersBytesMax: 1 << 20, unreadMs: 0 }],
-])('ends a connection that does not read, %s', async (_, limits) => {
+  ['after a timeout', { answerMs: 100 }],
+  ['when they exceed the memory limit', { answersBytesMax: 1 << 20, unreadMs: 0 }],
+])('closes a connection that does not read its responses, %s', async (_, limits) => {
   const endpoint = await started(limits);
   const Key = { k: { S: 'a' } };
   const Item = { ...Key, text: { S: 'a'.repeat(390_000) } };
@@ -93,15 +93,15 @@ it.each([
   await ask(endpoint.url, 'PutItem', JSON.stringify({ TableName: 'large', Item }));
   const get = JSON.stringify({ TableName: 'large', Key, ConsistentRead: true });
   const request = `${head}${target.replace('ListTables', 'GetItem')}Content-Length: ${get.length}\r\n\r\n${get}`;
-  // More than the system takes for somebody who does not read.
+  // The responses exceed what the kernel buffers for a client that does not read.
   const socket = await open(endpoint, request.repeat(30));
-  // Only by writing does he learn of the end. Empty lines between requests mean nothing.
+  // The client notices the close only by writing. Empty lines between requests are ignored.
   const isEnded = (): boolean => socket.destroyed || (socket.write('\r\n'), false);
   await expect.poll(isEnded, { timeout: 30_000 }).toBe(true);
   expect((await ask(endpoint.url, 'ListTables', '{}')).status).toBe(200);
 });
 
-it('parses no large body of a stranger, and tells him of a small one that it is no JSON', async () => {
+it('authenticates a large body before parsing it, but parses a small body first', async () => {
   const endpoint = await startedEndpoint({ secrets: new Map([['local', 'local']]) });
   opened.push(endpoint);
   const errorOf = async (answer: ReturnType<typeof ask>) => (await answer).json['__type'];
@@ -113,7 +113,7 @@ it('parses no large body of a stranger, and tells him of a small one that it is 
   expect((await askSigned(url, 'ListTables', large)).status).toBe(200);
 });
 
-it('answers what runs as it ends, and begins nothing more', async () => {
+it('finishes running requests on shutdown, and rejects new ones', async () => {
   const endpoint = await startedEndpoint({ limits: { drainMs: 60_000 } });
   let goOn: ((json: { readonly TableNames: [] }) => void) | undefined;
   const held = vi.spyOn(TableService.prototype, 'answer');

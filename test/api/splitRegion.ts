@@ -1,4 +1,4 @@
-/** A region whose tables split, with clients that count in its items. */
+/** An in-process region for tests of splits, with clients that increment counters in its items. */
 import { join } from 'node:path';
 import pino from 'pino';
 import { expect } from 'vitest';
@@ -43,11 +43,11 @@ export class SplitRegion {
   readonly #endpoint: Awaited<ReturnType<typeof startEndpoint>>;
   readonly #nodes: NodeAsks;
   readonly #splitter: Splitter;
-  /** Has leaders asked otherwise. */
+  /** If set, intercepts the splitter's requests to group leaders. */
   asking:
     | ((op: Change | ScrubAsk, ask: () => Promise<Answer>, group: number) => Promise<Answer>)
     | undefined;
-  /** Nodes that the region is said to have besides. */
+  /** Extra unresponsive nodes that are added to the region's statuses. */
   unanswered: readonly undefined[] = [];
 
   private constructor(
@@ -106,19 +106,21 @@ export class SplitRegion {
     return new ItemClient(this.#client, groups);
   }
 
-  /** As if no node had ever had it. */
+  /** Deletes the group's replicas on every node. */
   async dropEverywhere(group: number): Promise<void> {
     for (const { id } of this.config.nodes) await this.#nodes.ask(id, group, { kind: 'drop' });
   }
 
-  /** Where the groups of a table begin, as its record says. */
+  /** The first key hash of each of the table's groups, according to the table's record. */
   async ownersFrom(table: string): Promise<readonly string[] | undefined> {
     const items = new ItemClient(this.#client, groups);
     await new Metadata(items).find();
     return (await new TableRecords(items).find(table))?.owners?.map(({ from }) => from);
   }
 
-  /** As one does who gives a split up. False: that generation was over already. */
+  /**
+   * Advances the generation, as abandoning a split does. Returns false if it had already advanced.
+   */
   async endGeneration(group: number, generation: number): Promise<boolean> {
     const items = new ItemClient(this.#client, groups);
     const expected = (await items.get(rangeKey, false, group))!;
@@ -128,7 +130,7 @@ export class SplitRegion {
     return (await items.change(rangeKey, severalText({ expected, value, also: [] }), group)).isDone;
   }
 
-  /** From now on groups split by themselves that have so many bytes. Gives what ends it. */
+  /** Starts splitting groups automatically at the given size. Returns a function that stops it. */
   splitFrom(enough: number): () => Promise<void> {
     const splitting = new Splitting({
       ...{ items: new ItemClient(this.#client, groups), splitter: this.#splitter, enough },
@@ -137,12 +139,12 @@ export class SplitRegion {
     return () => splitting.close();
   }
 
-  /** The numbers of the groups beyond the config that any node holds. */
+  /** The numbers of the dedicated groups that any node hosts. */
   async placed(): Promise<readonly number[]> {
     return placedOf(await heldGroups(this.#region.region));
   }
 
-  /** So many clients add one to an item of their own, again and again. */
+  /** Starts clients that each increment their own item in a loop. */
   count(table: string, clients: number): Counting {
     let isOver = false;
     const counting: Counting = {
@@ -166,7 +168,7 @@ export class SplitRegion {
       }
     };
     const all = Array.from({ length: clients }, (_, i) => work(i));
-    // Whoever waits for the counts is told then.
+    // A failure stops all clients. The caller gets the error when it stops the workload.
     for (const each of all) each.catch(() => (isOver = true));
     return counting;
   }

@@ -1,4 +1,6 @@
-/** Groups of tables split while clients write to them: on real nodes in one process, over real files. */
+/**
+ * Tests splitting a table's groups under writes. The nodes run in this process and use real files.
+ */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -30,7 +32,7 @@ const table = {
 };
 
 it(
-  'splits a table that is written to, and loses and repeats nothing',
+  'splits a table under writes without losing or duplicating any',
   { timeout: limitMs },
   async () => {
     await region.send('CreateTable', { ...table, TableName: 'counts' });
@@ -46,7 +48,7 @@ it(
 );
 
 it(
-  'keeps a global index as its table is, though groups of both split',
+  'keeps a global index consistent with its table while the groups of both split',
   { timeout: limitMs },
   async () => {
     const index = {
@@ -70,7 +72,7 @@ it(
       });
       for (const answer of await Promise.all(all)) expect(answer).toEqual({});
     };
-    // Whoever writes waits until the table is made.
+    // The first writes wait until the table has been created.
     await put(1);
     for (const [round, at] of ['V', 'F', 'k', 'N'].entries()) {
       const putting = put(round + 1);
@@ -88,7 +90,7 @@ it(
   },
 );
 
-it('deletes a table while it splits, with all of its groups', { timeout: limitMs }, async () => {
+it('deletes a table and all its groups during a split', { timeout: limitMs }, async () => {
   const before = await region.placed();
   await region.send('CreateTable', { ...table, TableName: 'gone' });
   await region.send('PutItem', { TableName: 'gone', Item: { k: { S: 'a' } } });
@@ -100,14 +102,14 @@ it('deletes a table while it splits, with all of its groups', { timeout: limitMs
   await expect.poll(names, { timeout: 60_000 }).toEqual(['counts', 'songs']);
 });
 
-it('splits by itself where a group has too much', { timeout: limitMs }, async () => {
+it('splits a group automatically when it grows too large', { timeout: limitMs }, async () => {
   await region.send('CreateTable', { ...table, TableName: 'large' });
   const value = { S: 'x'.repeat(4_000) };
   const items = Array.from({ length: 100 }, (_, i) => ({ k: { S: `${i}` }, value }));
   for (const Item of items) await region.send('PutItem', { TableName: 'large', Item });
   const before = (await region.placed()).length;
   const ended = region.splitFrom(250_000);
-  // One split leaves less in either half.
+  // After one split, both halves are below the threshold.
   await expect
     .poll(async () => (await region.placed()).length, { timeout: 60_000 })
     .toBe(before + 1);
@@ -116,7 +118,7 @@ it('splits by itself where a group has too much', { timeout: limitMs }, async ()
   expect(Count).toBe(items.length);
 });
 
-it('splits no group once its number is given up', { timeout: limitMs }, async () => {
+it('ignores a delayed split request after the split was abandoned', { timeout: limitMs }, async () => {
   await region.send('CreateTable', { ...table, TableName: 'late' });
   await region.send('PutItem', { TableName: 'late', Item: { k: { S: 'a' } } });
   const late: (() => Promise<unknown>)[] = [];
@@ -128,20 +130,20 @@ it('splits no group once its number is given up', { timeout: limitMs }, async ()
   await region.split('late').catch((error: Error) => error.name);
   region.asking = undefined;
   const before = await region.placed();
-  // What came of it now would stand in no record, and be dropped with its items.
+  // A child created now would be in no record, and would be dropped together with its items.
   for (const ask of late) await ask();
   expect(late).toHaveLength(1);
   expect(await region.placed()).toEqual(before);
 });
 
-it('goes on with no split that another one is giving up', { timeout: limitMs }, async () => {
+it('does not continue a split that another splitter is abandoning', { timeout: limitMs }, async () => {
   await region.send('CreateTable', { ...table, TableName: 'given-up' });
   await region.send('PutItem', { TableName: 'given-up', Item: { k: { S: 'a' } } });
   const givenUp: number[] = [];
   region.asking = async (op, ask, group) => {
     if (op.kind !== 'split') return ask();
     if (await region.endGeneration(group, op.generation)) givenUp.push(op.child);
-    throw new Error('it has yet to strike the child off');
+    throw new Error('the child has not been removed from the record yet');
   };
   await region.split('given-up').catch((error: Error) => error.name);
   region.asking = undefined;
@@ -151,7 +153,7 @@ it('goes on with no split that another one is giving up', { timeout: limitMs }, 
   expect(placed.filter((number) => givenUp.includes(number))).toEqual([]);
 });
 
-it('keeps what split before its parent split again', { timeout: limitMs }, async () => {
+it('preserves a completed split when the parent splits again', { timeout: limitMs }, async () => {
   await region.send('CreateTable', { ...table, TableName: 'twice' });
   await region.send('PutItem', { TableName: 'twice', Item: { k: { S: 'a' } } });
   let [isAsked, isOver] = [(): void => undefined, (): void => undefined];
@@ -176,7 +178,7 @@ it('keeps what split before its parent split again', { timeout: limitMs }, async
   expect(await first).toMatchObject({ at: 'k' });
 });
 
-it('refuses at once what waits for a node that is down', { timeout: limitMs }, async () => {
+it('fails at once if a split requires a node that is down', { timeout: limitMs }, async () => {
   await region.send('CreateTable', { ...table, TableName: 'unpinned' });
   await region.send('PutItem', { TableName: 'unpinned', Item: { k: { S: 'a' } } });
   const value = 'format 3 (splits) is enabled once every node has pinned it: start n4';
@@ -187,7 +189,7 @@ it('refuses at once what waits for a node that is down', { timeout: limitMs }, a
   [region.asking, region.unanswered] = [undefined, []];
 });
 
-it('has a child in its table though the splitter ends early', { timeout: limitMs }, async () => {
+it('records a child in its table although the splitter stopped early', { timeout: limitMs }, async () => {
   await region.send('CreateTable', { ...table, TableName: 'early' });
   await region.send('PutItem', { TableName: 'early', Item: { k: { S: 'a' } } });
   const learn = vi.spyOn(TableRecords.prototype, 'learn').mockRejectedValueOnce(new Error('ends'));
@@ -198,7 +200,7 @@ it('has a child in its table though the splitter ends early', { timeout: limitMs
 });
 
 it(
-  'shows a split in the metrics for as long as it is under way',
+  'shows a split in the metrics while it is in progress',
   { timeout: limitMs },
   async () => {
     const { control } = region.config;
@@ -212,7 +214,7 @@ it(
     const seen = new Set<string | undefined>();
     region.asking = async (op, ask) => {
       const { length } = await region.placed();
-      // The control plane ends a split that it finds begun: then the next one is looked at.
+      // The control plane may finish the split first. In that case, the test tries another split.
       while (op.kind === 'split' && !seen.has('1') && (await region.placed()).length === length)
         seen.add(await underWay());
       return ask();

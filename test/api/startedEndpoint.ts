@@ -1,4 +1,4 @@
-/** An endpoint on a region in memory, all in this process. */
+/** Starts an endpoint and its region in this process, and sends requests to it. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -23,15 +23,15 @@ const groups = 3;
 export interface StartedEndpoint {
   readonly url: string;
   readonly region: RegionConfig;
-  /** Of the region. */
+  /** The region's data directory. */
   readonly folder: string;
-  /** Errors that should not have happened. */
+  /** Unexpected errors that the endpoint has logged. */
   readonly warned: readonly unknown[];
-  /** Of its region, past the endpoint. */
+  /** Accesses the region's items directly, bypassing the endpoint. */
   readonly items: ItemClient;
-  /** Gives the address of a second one for the same region; both end together. */
+  /** Starts a second endpoint for the same region and returns its URL. `close` stops both. */
   another(): Promise<string>;
-  /** Ends the first one alone, for good. */
+  /** Stops only the first endpoint, permanently. */
   endFirst(): Promise<void>;
   close(): Promise<void>;
 }
@@ -41,9 +41,9 @@ type Options = Partial<
     EndpointOptions,
     'secrets' | 'nowMs' | 'certificate' | 'limits' | 'admission' | 'kinesis' | 'regions'
   >
-> & { /** The region keeps its data on disks. */ readonly hasArchive?: boolean };
+> & { /** Whether the region stores its data on disk and has an archive. */ readonly hasArchive?: boolean };
 
-/** Unless told otherwise it serves as one of `triad dev` does. */
+/** By default, the endpoint behaves like that of `triad dev`. */
 export async function startedEndpoint(o: Options = {}): Promise<StartedEndpoint> {
   const { certificate } = o;
   const folder = await mkdtemp(join(tmpdir(), 'triad-endpoint-'));
@@ -109,7 +109,7 @@ export const headersFor = (operation: string): Readonly<Record<string, string>> 
   'content-type': 'application/x-amz-json-1.0',
 });
 
-/** For an endpoint that serves those alone who have a key; any other wants to see one too. */
+/** Signs the request with the `local` key. Other DynamoDB servers also require a signature. */
 export async function askSigned(url: string, operation: string, body: string): Promise<Answered> {
   const { host, hostname, protocol } = new URL(url);
   const headers = { host, ...headersFor(operation) };
@@ -125,7 +125,7 @@ export async function ask(
 ): Promise<Answered> {
   const response = await fetch(url, { method: 'POST', headers, body });
   const bytes = Buffer.from(await response.arrayBuffer());
-  // Some answers have no body.
+  // Some responses have no body.
   const json = JSON.parse(bytes.toString() || '{}') as Answered['json'];
   return { status: response.status, headers: response.headers, bytes, json };
 }

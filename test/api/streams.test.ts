@@ -1,4 +1,7 @@
-/** The official client of DynamoDB Streams; what takes splits or days is in test/simulation. */
+/**
+ * Tests DynamoDB Streams through the official client. Scenarios that need splits or days of virtual
+ * time are in test/simulation.
+ */
 import type { DynamoDB, StreamViewType } from '@aws-sdk/client-dynamodb';
 import { DynamoDBStreams } from '@aws-sdk/client-dynamodb-streams';
 import type { _Record, ShardIteratorType } from '@aws-sdk/client-dynamodb-streams';
@@ -33,7 +36,7 @@ const on = (StreamViewType: StreamViewType = 'NEW_IMAGE') => ({
   StreamSpecification: { StreamEnabled: true, StreamViewType },
 });
 
-/** Of one group, and so of one shard. */
+/** Creates a table with one group, and therefore one shard. Returns the ARN of its stream. */
 async function create(name: string, more: object): Promise<string> {
   const ProvisionedThroughput = { ReadCapacityUnits: 1, WriteCapacityUnits: 1 };
   const made = await db.createTable({
@@ -68,7 +71,7 @@ it.each([
   ['OLD_IMAGE', item(1), undefined],
   ['NEW_AND_OLD_IMAGES', item(1), item(2)],
 ] as const)(
-  'shows %s of what changes, and nothing of what does not',
+  'a %s stream records changes, and omits writes that change nothing',
   async (TableName, before, after) => {
     const arn = await create(TableName, on(TableName));
     for (const n of [1, 1, 2]) await db.putItem({ TableName, Item: item(n) });
@@ -80,7 +83,7 @@ it.each([
   },
 );
 
-it('is read from any record on, page by page', async () => {
+it('a stream can be read from any record, page by page', async () => {
   const TableName = 'pages';
   const arn = await create(TableName, on());
   for (const n of [1, 2, 3]) await db.putItem({ TableName, Item: item(n) });
@@ -98,7 +101,7 @@ it('is read from any record on, page by page', async () => {
   expect([page, ...pages].map(numbersIn)).toEqual([[1, 2], [3, 4], [2, 3, 4], [3, 4], [4]]);
 });
 
-it('is read from the first record of a time on', async () => {
+it('a stream can be read from a timestamp', async () => {
   const TableName = 'timed';
   const arn = await create(TableName, on());
   for (const n of [1, 2, 3]) {
@@ -119,7 +122,7 @@ it('is read from the first record of a time on', async () => {
   await expect(iterator(arn, 'AT_TIMESTAMP')).rejects.toThrow('Must specify a Timestamp');
 });
 
-it('has each write of a transaction, and none of one that is cancelled', async () => {
+it('a stream has every write of a committed transaction, and none of a cancelled one', async () => {
   const TableName = 'transacted';
   const arn = await create(TableName, on());
   const put = (S: string, n: number) => ({
@@ -136,7 +139,7 @@ it('has each write of a transaction, and none of one that is cancelled', async (
   expect(numbersIn(await streams.getRecords(await iterator(arn))).sort()).toEqual([1, 2]);
 });
 
-it('begins and ends on a table that another endpoint writes to, and begins anew as another', async () => {
+it('a stream can be enabled, disabled and replaced while another endpoint writes to the table', async () => {
   const TableName = 'later';
   const other = officialClient(await endpoint.another());
   const change = async (more: object, n: number): Promise<string> => {
@@ -162,7 +165,7 @@ it('begins and ends on a table that another endpoint writes to, and begins anew 
   ).toMatchObject([{ StreamArn: second }]);
 });
 
-it('refuses what is no stream, shard, number or iterator', async () => {
+it('rejects an invalid stream, shard, sequence number or iterator', async () => {
   const StreamArn = await create('refusing', on());
   await expect(streams.describeStream({ StreamArn: `${StreamArn}0` })).rejects.toThrow('not found');
   await expect(
